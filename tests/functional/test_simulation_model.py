@@ -144,6 +144,16 @@ def test_full_sync_empties_the_backlog(start: Start):
     assert replica.info("repl_backlog_first_byte_offset") == replica.info("master_repl_offset") + 1
 
 
+def test_hello_starts_the_stream_of_a_fenced_primary_without_pings(start: Start):
+    """[first-ack], [hello]."""
+    primary = start("--repl-ping-replica-period", "3600", "--min-replicas-to-write", "1000")
+    replica = start()
+    replica.follow(primary)
+    synced_at = replica.info("master_repl_offset")
+    start_sentinel(start, primary)
+    wait_until(lambda: replica.info("master_repl_offset") > synced_at, "the replica gets a hello")
+
+
 def test_restart_during_rewrite_loads_old_data_without_offset(start: Start):
     """[restart], [rewrite]."""
     primary, replica = start(), start()

@@ -20,6 +20,7 @@ type redis struct {
 
 	runID                                string
 	guard, maxLag, priority, pingSeconds int
+	greetedAt                            instant // by a Sentinel's hello
 	hasClients, hasAOF, servesStaleData  bool
 	writtenAtMS                          int    // config.WrittenAtSetting
 	lacksVolume                          bool   // config.LacksVolumeSetting

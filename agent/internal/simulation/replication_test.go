@@ -122,8 +122,10 @@ func (r *redis) receive(l *link) {
 		l.source.log()
 	}
 	if r.isStreaming() && !r.isPaused() {
-		if s := l.source; s.stream.Offset == r.stream.BacklogFrom && s.isPrimary() && !s.isPaused() && s.pingSeconds == config.PingSeconds {
-			s.stream.Offset++ // Only this first PING matters to a decision.
+		s := l.source
+		hasTraffic := s.pingSeconds == config.PingSeconds || s.greetedAt >= l.streamsAt
+		if s.stream.Offset == r.stream.BacklogFrom && s.isPrimary() && !s.isPaused() && hasTraffic {
+			s.stream.Offset++ // Only this first PING or hello matters to a decision [first-ack].
 		}
 		r.data, r.stream.Offset, r.heardAt, r.hasSynced = l.source.data, l.source.stream.Offset, r.now, true
 	}

@@ -196,6 +196,9 @@ func (s *sentinel) repoint(u, primary *unit) {
 func (s *sentinel) sayHello() {
 	s.helloAt = s.now + helloPeriod
 	for _, u := range s.units {
+		if s.knowsRedis[u.id] && s.redisReply(u) == topology.Replied && !u.redis.isPaused() {
+			u.redis.greetedAt = s.now
+		}
 		relays := func(via *unit) bool {
 			return s.redisReply(via) == topology.Replied && !via.redis.isPaused() && via.reaches(u)
 		}
