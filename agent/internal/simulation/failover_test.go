@@ -30,6 +30,7 @@ type failover struct {
 	epoch            int
 	isForced         bool
 	chosen           *unit
+	chosenAt         instant
 	chosenBy         *redis // the process whose INFO led to the choice
 }
 
@@ -85,7 +86,7 @@ func (s *sentinel) runFailover() {
 		if s.chosen = s.bestReplica(); s.chosen == nil {
 			s.abort()
 		} else {
-			s.chosenBy = s.servers[s.chosen.id].process
+			s.chosenBy, s.chosenAt = s.servers[s.chosen.id].process, s.now
 		}
 	case s.stage == promoting && s.servers[s.chosen.id].isConnected:
 		s.enter(awaitingPromotion)

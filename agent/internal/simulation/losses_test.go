@@ -24,6 +24,7 @@ const (
 	unreplicated rule = "the primary fails before it has sent its last write"
 	staleReplica rule = "an eligible replica has missed writes"
 	restarted    rule = "a replica restarts just before its promotion"
+	lateChoice   rule = "a stalled Sentinel promotes a replica that has restarted since its choice"
 	rival        rule = "two Sentinels fail over at the same time"
 	noneEligible rule = "no replica is eligible, and the primary stays away"
 	noCopy       rule = "all units have stopped, without persistence"
@@ -158,6 +159,8 @@ func (r *redis) becomePrimary(by *sentinel) {
 		hasFailed := isDown || source.unit.redis != source || source.isFull()
 		switch {
 		case each.atRisk != "":
+		case r != by.chosenBy && by.chosenAt < min(each.at, by.upSince):
+			each.atRisk = lateChoice
 		case r != by.chosenBy:
 			each.atRisk = restarted
 		case r.isAppointed:
@@ -213,7 +216,7 @@ func (w *world) checkLosses(data *write, limit time.Duration) {
 		}
 	}
 	isCounted := func(each *write) bool {
-		return each.atRisk != noCopy && (each.atRisk != noReplicaYet || len(w.planned) > 2)
+		return each.atRisk != noCopy && each.atRisk != lateChoice && (each.atRisk != noReplicaYet || len(w.planned) > 2)
 	}
 	if counted := time.Duration(count(lost, isCounted)) * step; counted > limit {
 		w.fail("too many acknowledged writes are lost: %s of them, and %s are allowed", counted, limit)
