@@ -68,6 +68,9 @@ func (w *world) runClients() {
 		r.checkPrimary()
 		if r.hasClients && r.acceptsWrites() && r.data != nil {
 			r.data = &write{previous: r.data, number: r.data.number + 1, at: w.now, by: r, atRisk: r.riskOfWrite()}
+			if last := r.data.previous; r.data.atRisk == isolated && last == r.lastWrite && r.since(last.at) == step {
+				last.atRisk = cmp.Or(last.atRisk, isolated) // It was on its way when the partition began.
+			}
 			r.stream.Offset++
 			r.persist()
 			r.lastWrite, w.writes, w.lastWriter, writers = r.data, append(w.writes, r.data), u, writers+1
