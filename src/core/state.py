@@ -156,6 +156,8 @@ class ClusterState(Value):
     """The application has had a primary before, so it may have data that must not be lost."""
     config: Config = Config()
     setup: SetupView = SetupView()
+    seen_removals: Mapping[str, str] = {}
+    """Each unit's value of ``REMOVED_SETTINGS_KEY``, by host."""
 
     # Credentials
     credentials: Credentials | None = None

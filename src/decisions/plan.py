@@ -42,6 +42,7 @@ DECISIONS = (
     own_nodes.own_redis_steps,
     own_nodes.own_sentinel_steps,
     restarts.unit_steps,
+    server_setup.unit_steps,
     redis_clients.unit_steps,
     external_access.unit_steps,
     backup_progress.unit_steps,

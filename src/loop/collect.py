@@ -187,6 +187,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         legacy_data=peers.legacy_data(),
         config=config,
         setup=collect_setup.setup_view(hook, config.persistence),
+        seen_removals=peers.unit_data(c.REMOVED_SETTINGS_KEY),
         applied_settings=dict(hook.memory.given),
     )
 

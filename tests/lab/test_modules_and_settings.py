@@ -127,6 +127,39 @@ def test_single_unit_applies_redis_conf_and_unloads_module(make_cluster: Make):
     cluster.settle()
 
 
+@pytest.mark.long
+def test_setting_is_taken_back_although_a_late_unit_restarts_with_it(make_cluster: Make):
+    cluster = make_cluster(3)
+    model, (leader, _, late) = cluster.model, cluster.alive()
+    assert cluster.leader() == cluster.primary() == leader
+    read = "CONFIG GET tcp-backlog"
+
+    def wait_for(unit: str, command: str, value: str) -> None:
+        def problems() -> list[str]:
+            try:
+                return [] if cluster.ask(unit, "redis", command)[-1] == value else [command]
+            except ClusterError as e:
+                return [str(e)]
+
+        cluster.until(problems)
+
+    # A unit sets this once it has written the new redis.conf, and before its turn to restart.
+    model.config(APP, {"redis-conf": "tcp-backlog 600"})
+    wait_for(late, "CONFIG GET propagation-error-behavior", "panic-on-replicas")
+    model.freeze(late, "charm")
+    wait_for(f"{APP}/1", read, "600")
+    model.config(APP, {"redis-conf": None})
+    wait_for(f"{APP}/1", read, "511")
+    cluster.tick(leader)
+
+    cluster.kill_server(late, "redis")
+    wait_for(late, read, "600")
+    model.thaw(late, "charm")
+    wait_for_reply(cluster, read, "tcp-backlog 511")
+    cluster.settle()
+    cluster.until(lambda: ["still tracked"] * ("tcp-backlog" in str(cluster.peer_databags())))
+
+
 def count_starts(cluster: Cluster, unit: str) -> int:
     """Return how often Redis has started in a unit's current pod."""
     logs = cluster.model.exec(unit, "redis", ["/charm/bin/pebble", "logs", "-n", "all", "redis"])

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import Requeue, SetAppData, Step
+from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values.base import Hidden, replace
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
 from decisions.health import is_primary, primary_of
@@ -140,6 +140,18 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 
 
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    """Tell the leader which removed settings this unit can no longer give to its Redis."""
+    names = _removed_names(state)
+    is_due = names != state.seen_removals.get(state.host, "") and state.pod.redis.current
+    if is_due and not (state.is_leaving or state.stopping):
+        yield SetUnitData(c.REMOVED_SETTINGS_KEY, names)
+
+
+def _removed_names(state: ClusterState) -> str:
+    return ",".join(each.name for each in state.setup.in_use.settings if each.is_removed)
+
+
 def database_steps(state: ClusterState) -> Iterator[Step]:
     """Store an increased ``databases`` value in the peer databag, once restarts are safe."""
     more = state.config.more_databases
@@ -180,6 +192,10 @@ def _defaults_are_restored(state: ClusterState) -> bool:
     """Whether settings were removed from ``redis-conf``, and every Redis has reverted them."""
     removed = [each for each in state.setup.in_use.settings if each.is_removed]
     if not removed or not state.redis.keys() >= {*state.planned}:
+        return False
+    # A Redis that has the default now may still get the old value, from a hook or a file that is
+    # behind.
+    if any(state.seen_removals.get(host) != _removed_names(state) for host in state.planned):
         return False
     to_reset = [each for each in removed if not redis_config.is_left_to_agent(state, each)]
     return not any(each.differs_on(redis) for each in to_reset for redis in state.redis.values())

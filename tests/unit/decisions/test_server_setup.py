@@ -14,7 +14,7 @@ from msgspec.structs import replace
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import Requeue, RestartRedis, SetAppData, SetRedis
+from core.steps import Requeue, RestartRedis, SetAppData, SetRedis, SetUnitData
 from core.values.server_setup import Setting, Setup, SetupRequest, SetupView
 from decisions.settings import pending_restart, redis_config, restarts, server_setup
 from decisions.settings.pending_restart import EXIT, ON_ERROR
@@ -50,7 +50,10 @@ def state(
         for h, each in rest.redis.items()
     }
     view.setdefault("request", (recorded or Setup()).request)
-    return replace(rest, redis=redis, setup=SetupView(recorded=recorded, **view))
+    setup = SetupView(recorded=recorded, **view)
+    removed = ",".join(each.name for each in setup.in_use.settings if each.is_removed)
+    seen = dict.fromkeys(redis, removed) if removed else {}
+    return replace(rest, redis=redis, setup=setup, seen_removals=seen)
 
 
 def test_new_application_loads_and_records_all_modules():
@@ -107,6 +110,23 @@ def test_removed_setting_is_reset_then_dropped_from_peer_data():
     after = state(setup, settings={"hz": "10"})
     assert [*server_setup.leader_steps(after)] == [SetAppData(c.SETUP_KEY, Setup().encode())]
     assert [*server_setup.leader_steps(with_redis(after, h2=None))] == []
+
+
+@pytest.mark.parametrize("seen", [{}, {H2: "tcp-backlog"}])
+def test_removed_setting_is_kept_until_every_unit_has_seen_the_removal(seen: dict[str, str]):
+    setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
+    late = replace(state(setup, settings={"hz": "10"}), seen_removals={H0: "hz", H1: "hz", **seen})
+    assert [*server_setup.leader_steps(late)] == []
+    own = replace(late, host=H2)
+    assert [*server_setup.unit_steps(own)] == [SetUnitData(c.REMOVED_SETTINGS_KEY, "hz")]
+    with_old_file = own.with_pod(redis=replace(own.pod.redis, current=False))
+    assert [*server_setup.unit_steps(with_old_file)] == []
+
+
+def test_unit_forgets_the_removals_that_the_leader_has_dropped():
+    done = replace(state(Setup()), seen_removals={H0: "hz"})
+    assert [*server_setup.unit_steps(done)] == [SetUnitData(c.REMOVED_SETTINGS_KEY, "")]
+    assert [*server_setup.unit_steps(state(Setup()))] == []
 
 
 def limited(setup: Setup, settings: dict[str, str]) -> ClusterState:
