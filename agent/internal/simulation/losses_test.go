@@ -87,7 +87,7 @@ func (r *redis) riskOfWrite() rule {
 		return unguarded // Its agent may lift the fence just after the partition, by requests that it sent before.
 	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), slices.ContainsFunc(r.units, r.isExposedBy):
 		return hidden
-	case !r.wasHeld && r.areRivalsTied():
+	case !r.wasHeld && (r.areRivalsTied() || slices.ContainsFunc(r.units, r.isBypassedBy)):
 		return rival
 	case r.isTarget && r.guard == 0 && r.since(r.promotedAt) <= 5*second:
 		return noReplicaYet
@@ -114,6 +114,13 @@ func (u *unit) hidesPromotion() bool {
 // later failover may.
 func (r *redis) isExposedBy(u *unit) bool {
 	return u.hidesPromotion() && (!r.wasHeld || u.sentinel.primary == r.unit)
+}
+
+// isBypassedBy reports whether a Sentinel that names a rival with the same epoch has just promoted a unit, and so fenced that rival.
+func (r *redis) isBypassedBy(u *unit) bool {
+	s := u.sentinel
+	return s != nil && s.stage == awaitingPromotion && s.primary != r.unit && s.chosen != r.unit &&
+		r.volume.sentinel.named == r.unit && r.volume.sentinel.configEpoch == s.configEpoch
 }
 
 // isStalledRival reports whether another Sentinel has promoted another replica with the same epoch, and has stalled before the end of
