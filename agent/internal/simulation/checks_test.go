@@ -200,7 +200,7 @@ func (r *redis) checkPromotion(by *sentinel) {
 	for _, host := range r.permitted {
 		if other := r.at(host).redis; other != nil && r.data != nil && other.data != r.data && other.data.includes(r.data) {
 			// After a full sync from a later primary, no offset shows the writes that its failover has left behind.
-			if other.stream.Covers(r.stream) || !other.data.firstAfter(r.data).wasLeft {
+			if other.stream.Covers(r.stream) || !other.data.wasLeftAfter(r.data) {
 				r.fail("the charm promotes a unit although another has more writes: %s, and not %s", r.unit, other.unit)
 			}
 		}

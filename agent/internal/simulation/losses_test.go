@@ -34,6 +34,7 @@ const (
 	untilFenced   = 1600 * ms  // from the start of a partition, if the primary's Sentinel sees it
 	untilGuarded  = 4 * second // otherwise
 	untilScripted = 1500 * ms  // from the election of a Sentinel, until its script has fenced the primary
+	untilRefenced = 1500 * ms  // from lowering the fence, if a stalled Sentinel is back and still fails over
 	untilDrained  = 500 * ms   // from the end of a freeze
 )
 
@@ -54,12 +55,12 @@ func (data *write) includes(other *write) bool {
 	return data == other
 }
 
-// firstAfter returns the write of this dataset that follows another, which it includes.
-func (data *write) firstAfter(other *write) *write {
-	for data.previous != other {
+// wasLeftAfter reports whether promotions have left behind all writes of this dataset after another, which it includes.
+func (data *write) wasLeftAfter(other *write) bool {
+	for data != other && data.wasLeft {
 		data = data.previous
 	}
-	return data
+	return data == other
 }
 
 // missingFrom returns the writes since the application last settled that a dataset lacks.
@@ -116,7 +117,7 @@ func (r *redis) isExposedBy(u *unit) bool {
 	return u.hidesPromotion() && (!r.wasHeld || u.sentinel.primary == r.unit)
 }
 
-// isBypassedBy reports whether a Sentinel that names a rival with the same epoch has just promoted a unit, and so fenced that rival.
+// isBypassedBy reports whether a Sentinel that names a rival with the same epoch awaits a promotion, which fences that rival.
 func (r *redis) isBypassedBy(u *unit) bool {
 	s := u.sentinel
 	return s != nil && s.stage == awaitingPromotion && s.primary != r.unit && s.chosen != r.unit &&
@@ -166,7 +167,7 @@ func (r *redis) becomePrimary(by *sentinel) {
 		hasFailed := isDown || source.unit.redis != source || source.isFull()
 		switch {
 		case each.atRisk != "":
-		case r != by.chosenBy && by.chosenAt < min(each.at, by.upSince):
+		case r != by.chosenBy && source.unit == by.primary && by.chosenAt < min(each.at, by.upSince):
 			each.atRisk = lateChoice
 		case r != by.chosenBy:
 			each.atRisk = restarted
@@ -222,8 +223,12 @@ func (w *world) checkLosses(data *write, limit time.Duration) {
 			each.by.note("LOSS: " + string(each.atRisk))
 		}
 	}
+	isLate := func(each *write) bool { return each.atRisk == lateChoice }
+	if late := time.Duration(count(lost, isLate)) * step; late > untilRefenced {
+		w.fail("a stalled Sentinel costs too many writes: %s of them, and %s are allowed", late, untilRefenced)
+	}
 	isCounted := func(each *write) bool {
-		return each.atRisk != noCopy && each.atRisk != lateChoice && (each.atRisk != noReplicaYet || len(w.planned) > 2)
+		return each.atRisk != noCopy && !isLate(each) && (each.atRisk != noReplicaYet || len(w.planned) > 2)
 	}
 	if counted := time.Duration(count(lost, isCounted)) * step; counted > limit {
 		w.fail("too many acknowledged writes are lost: %s of them, and %s are allowed", counted, limit)
