@@ -57,7 +57,7 @@ class RedisColumns:
                     tuple(each["host"] for each in units.values()),
                     redis_password=password,
                     sentinel_password=password,
-                    ca=self._read(unit, known["authorities"]),
+                    ca=self._read(unit, known["caFile"]),
                     either=True,
                     redis_user=OPERATOR,
                     sentinel_user=OPERATOR,

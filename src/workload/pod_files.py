@@ -239,10 +239,10 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "user": c.EXPORTER_USER,
         "password": _credentials(state)[c.EXPORTER_USER],
         "sentinels": _sentinel_addresses(state),
-        "serves": _files_of(_served(state)) | {"authorities": authorities},
+        "certificate": _files_of(_served(state)) | {"caFile": authorities},
         # Skip hostname verification on loopback, where traffic never leaves the pod. A certificate
         # supplied by the operator may not include this host's name.
-        "skipNames": address.startswith("rediss://127"),
+        "skipVerify": address.startswith("rediss://127"),
         "keys": [asdict(each) for each in state.config.metrics_keys] or None,
     }
     cluster = {
@@ -260,10 +260,10 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "password": _credentials(state)[c.OPERATOR_USER],
         "sentinelUser": c.SENTINEL_USER,
         "peersUser": c.PEERS_USER,
-        "ownUsers": c.OWN_USERS,
-        "clientsRoom": c.CLIENTS_ROOM,
+        "systemUsers": c.OWN_USERS,
+        "reservedClients": c.CLIENTS_ROOM,
         "tls": tls_rollout.transport_mode(state).value if state.tls.active else "never",
-        "authorities": authorities,
+        "caFile": authorities,
         "persistence": state.config.persistence,
         "continuousBackup": state.config.continuous_backup or None,
         "minReplicas": min_replicas(state),
@@ -278,7 +278,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
             "bytes": sizing.maxmemory_bytes(state, image.memory_bytes),
             "percent": state.config.memory_percent or 0,
         },
-        "term": state.standby.epoch or None,
+        "standbyEpoch": state.standby.epoch or None,
         "source": to_builtins(standby.agent_source(state)),
         "failoverQuorum": _quorum_activation(state),
         "clientCert": c.CLIENT_CERT if _client_certificate(state) else None,
@@ -310,7 +310,7 @@ def _files_of(served: ServedCertificate) -> dict[str, object]:
         "text": str(served),
         "cert": f"{served.cert_dir}/cert.pem",
         "key": f"{served.cert_dir}/key.pem",
-        "authorities": f"{c.TLS_DIR}/ca-{served.authorities}.pem",
+        "caFile": f"{c.TLS_DIR}/ca-{served.authorities}.pem",
         "clientCert": None if served.client_auth is ClientAuth.OFF else c.CLIENT_CERT,
         "requiresClientCert": served.requires_client_cert or None,
     }

@@ -142,7 +142,7 @@ def test_error_of_dump_names_an_ended_fork(node: Node, has_sent_data: bool):
 
 
 def test_stalled_store_is_reported_in_error(node: Node):
-    node.set(tend=0)
+    node.set(checkInterval=0)
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
     node.client().config_set("repl-timeout", 2)

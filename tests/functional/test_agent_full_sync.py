@@ -61,7 +61,7 @@ def node(real_cluster: RealCluster) -> Iterator[Node]:
     node = real_cluster.replica_nodes[0]
     finish_earlier_sync(node)
     node.kill("redis")
-    node.set(largeBytes=1, source=0.5)
+    node.set(largeBytes=1, primaryWait=0.5)
     yield node
     node.kill("redis")
 
@@ -110,7 +110,7 @@ def test_completed_full_sync_is_kept_when_primary_dies(real_cluster: RealCluster
     node.kill("redis")
     node.clear_logs()
     real_cluster.write(primary.host, "later")
-    node.set(largeBytes=1, source=0.5)
+    node.set(largeBytes=1, primaryWait=0.5)
     node.start_redis()
     wait_for_log(node, "Loading DB in memory")
     real_cluster.pause_agent_checks()
@@ -153,7 +153,7 @@ def test_replica_refuses_reads_until_full_sync_completes(node: Node):
         client.get("precious")
     # Set the timeout for finding a primary to zero. Without a primary, the pod agent would now
     # restart Redis with its local data within two checks. Here one exists, so it must not.
-    node.apply(source=0)
+    node.apply(primaryWait=0)
     node.wait_for_check()
     node.wait_for_check()
     view = node.redis.view()
@@ -223,7 +223,7 @@ def outdated_replica(make_cluster: ClusterFactory, name: str) -> tuple[Node, Nod
     wait_for_local_data(cluster, node)
     node.kill("redis")
     node.clear_logs()
-    node.set(largeBytes=1, source=0.5)
+    node.set(largeBytes=1, primaryWait=0.5)
     wait_until(lambda: fill(primary) is None, "the primary accepts writes without its replica")
     return primary, node, root
 

@@ -90,7 +90,7 @@ def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
     node.config = replace(node.config, down_after_ms=DOWN_AFTER_MS)
     node.write_files()
     # Keep the lock and the interrupted request from timing out during the stall.
-    node.set(claim=TIMEOUT_S, answer=TIMEOUT_S)
+    node.set(lockTTL=TIMEOUT_S, replyTimeout=TIMEOUT_S)
     guard = write_guard(node)
     is_requested, refused = threading.Event(), []
     processes: list[subprocess.Popen[bytes]] = []
@@ -183,7 +183,7 @@ def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: R
 @pytest.mark.extended
 def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    node.set(answer=TIMEOUT_S)
+    node.set(replyTimeout=TIMEOUT_S)
     is_claiming, may_claim, has_claimed = (threading.Event() for _ in range(3))
 
     def intercept(command: Command) -> None:
@@ -290,7 +290,7 @@ def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealC
     last, broken = real_cluster.replica_nodes
     with real_cluster.writer() as writer:
         broken.kill("redis")
-        last.set(stay=0)
+        last.set(shutdownWait=0)
         assert stop_redis(last) == 0
         wait_for_no_replicas(primary)
         writer.wait_for_writes()
@@ -324,7 +324,7 @@ def test_primary_accepts_writes_after_all_replicas_stop_together(real_cluster: R
 def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     # Keep the primary waiting even on a slow machine.
-    primary.set(stay=TIMEOUT_S, stayAsPrimary=TIMEOUT_S)
+    primary.set(shutdownWait=TIMEOUT_S, primaryShutdownWait=TIMEOUT_S)
     replicas = real_cluster.replica_nodes
     with real_cluster.writer() as writer:
         with seen_as_stopping(replicas):
@@ -340,7 +340,7 @@ def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: Rea
         # AOF first.
         wait_for_eligibility(replicas[0])
         # Make the stopping primary give up waiting while the second replica is still down.
-        primary.set(stayAsPrimary=0)
+        primary.set(primaryShutdownWait=0)
         wait_until(
             lambda: replicas[0].redis.view().is_primary, "the restarted replica is promoted"
         )
@@ -386,7 +386,7 @@ def test_last_stopping_replica_lowers_min_replicas_to_write_despite_unresponsive
     real_cluster.make_ineligible(silent.host)
     silent.kill("redis")
     with socket.create_server((silent.host, c.REDIS_PORT)):
-        last.set(stay=0)
+        last.set(shutdownWait=0)
         assert stop_redis(last) == 0
     assert write_guard(primary) == 0, last.log("redis")
 
@@ -399,7 +399,7 @@ def test_min_replicas_to_write_is_kept_while_replica_could_still_be_promoted(
     primary = real_cluster.primary_node
     last, frozen = real_cluster.replica_nodes
     frozen.freeze("redis")
-    last.set(stay=0)
+    last.set(shutdownWait=0)
     assert stop_redis(last) == 0
     assert write_guard(primary) == 1
 
@@ -413,7 +413,7 @@ def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: 
     assert "no replica can take over" in node.log("hand-over")
     for host in real_cluster.replicas:
         assert f"{host} does not answer (connection refused)" in node.log("hand-over")
-    node.set(stayAsPrimary=0)
+    node.set(primaryShutdownWait=0)
     assert stop_redis(node) == 0
     assert "still the primary" in node.log("redis")
 
@@ -421,7 +421,7 @@ def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: 
 @pytest.mark.extended
 def test_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    node.set(stay=2 * TIMEOUT_S, stayAsPrimary=2 * TIMEOUT_S)
+    node.set(shutdownWait=2 * TIMEOUT_S, primaryShutdownWait=2 * TIMEOUT_S)
     # Frozen replicas look like a network partition, so the primary keeps its min-replicas-to-write
     # and refuses writes.
     for host in real_cluster.replicas:
@@ -443,7 +443,7 @@ def test_handover_aborts_if_target_pod_starts_stopping(real_cluster: RealCluster
             assert stopping.get_message(timeout=TIMEOUT_S)
 
     with stopping, proxy_for(source, real_cluster.hosts, stop_chosen_target):
-        source.set(answer=TIMEOUT_S)
+        source.set(replyTimeout=TIMEOUT_S)
         assert hand_over(source, target.host) == 1
     assert f"the pod of {target.host} is stopping" in source.log("hand-over")
     assert real_cluster.primary == source.host
@@ -462,7 +462,7 @@ def test_stopping_primary_waits_for_concurrent_handover(real_cluster: RealCluste
 @pytest.mark.extended
 def test_expired_handover_lock_is_ignored(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    node.set(claim=1)
+    node.set(lockTTL=1)
     with handover_lock(node):
         client = node.client()
         wait_until(
@@ -517,12 +517,12 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
             wait_until(is_known, "Sentinel sees the priority")
 
     real_cluster.pause_agent_checks()
-    node.set(offsets=5)
+    node.set(catchUpTimeout=5)
     with (
         proxy_for(node, real_cluster.hosts, make_eligible_in_pause),
         real_cluster.writer() as writer,
     ):
-        node.set(answer=TIMEOUT_S)
+        node.set(replyTimeout=TIMEOUT_S)
         assert hand_over(node) == 1
         writer.wait_for_writes()
     assert is_done
@@ -593,7 +593,7 @@ def test_planned_handover_causes_no_full_sync(real_cluster: RealCluster):
             time.sleep(1.3)
 
     with proxy_for(node, real_cluster.hosts, stall):
-        node.set(answer=5)
+        node.set(replyTimeout=5)
         assert hand_over(node) == 0
     assert node.redis.view([c.PING_SETTING]).settings == {c.PING_SETTING: c.PING_S}
     real_cluster.settle()
@@ -729,7 +729,7 @@ def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealC
 def test_handover_lock_is_released_if_its_pod_is_lost(real_cluster: RealCluster):
     """The agent is frozen, so its connections stay open like a lost pod's. It resumes later."""
     node = real_cluster.primary_node
-    node.set(claim=3600)
+    node.set(lockTTL=3600)
     processes: list[subprocess.Popen[bytes]] = []
     frozen = threading.Event()
 
@@ -770,7 +770,7 @@ def test_new_primary_that_dies_immediately_is_replaced(real_cluster: RealCluster
 @pytest.mark.extended
 def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
     primary, older = real_cluster.primary_node, real_cluster.replica_nodes[-1]
-    primary.set(ready=3600)
+    primary.set(readinessDelay=3600)
 
     def add_uptime(command: Command, answer: bytes) -> bytes:
         if command.host != older.host or b"uptime_in_seconds:" not in answer:
@@ -898,7 +898,7 @@ def test_new_primary_accepts_writes_if_old_one_exits_before_replica_follows(
             slow.freeze("redis")
 
     with proxy_for(node, real_cluster.hosts, freeze_replica):
-        node.set(answer=scaled(1), sync=1)
+        node.set(replyTimeout=scaled(1), syncTimeout=1)
         assert stop_redis(node) == 0
     node.config = replace(node.config, down_after_ms=real_cluster.down_after_ms)
     wait_until(lambda: target.redis.view().connected_replicas == 0, "no replica is left")
@@ -909,7 +909,7 @@ def test_new_primary_accepts_writes_if_old_one_exits_before_replica_follows(
 @pytest.mark.extended
 def test_stopping_primary_waits_until_another_replica_could_follow(real_cluster: RealCluster):
     node, late = real_cluster.primary_node, real_cluster.replicas[0]
-    node.set(stay=TIMEOUT_S, stayAsPrimary=TIMEOUT_S)
+    node.set(shutdownWait=TIMEOUT_S, primaryShutdownWait=TIMEOUT_S)
     real_cluster.make_ineligible(late)
     process = node.stop()
     wait_for_log(node, "too few replicas could follow")

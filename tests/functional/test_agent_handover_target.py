@@ -25,7 +25,7 @@ def test_target_holds_writes_until_a_replica_can_replace_it(real_cluster: RealCl
             wait_until(lambda: write_guard(target) == 1, "the target is released")
 
     with proxy_for(node, real_cluster.hosts, delay_demotion):
-        node.set(answer=TIMEOUT_S, pauseMS=int(TIMEOUT_S * 1000))
+        node.set(replyTimeout=TIMEOUT_S, pauseMS=int(TIMEOUT_S * 1000))
         process = node.spawn(c.AGENT, "hand-over", node.host, target.host, log="hand-over")
         try:
             wait_until(lambda: real_cluster.named == {target.host}, "the Sentinels agree")
@@ -57,7 +57,7 @@ def test_target_is_promoted_although_its_pause_blocks_sentinel(real_cluster: Rea
             wait_until(is_blocked, "the pause blocks the hello of Sentinel")
 
     with proxy_for(node, real_cluster.hosts, wait_for_hello), no_writes_lost(real_cluster):
-        node.set(answer=TIMEOUT_S)
+        node.set(replyTimeout=TIMEOUT_S)
         assert hand_over(node, target.host) == 0, node.log("hand-over")
     assert "refuses writes" not in node.log("hand-over")
     assert real_cluster.primary == target.host

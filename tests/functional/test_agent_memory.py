@@ -516,7 +516,7 @@ def test_replica_that_crashes_at_a_failed_write_stays_within_its_limit(
         assert client.wait(1, 0) == 1
         own = replica.client()
         wait_until(lambda: own.info()["used_memory_rss"] < 155 * MIB, "the memory is given back")
-        replica.apply(tend=0)  # The volume fills up between two ticks.
+        replica.apply(checkInterval=0)  # The volume fills up between two ticks.
         (volume / "filler").write_bytes(bytes(shutil.disk_usage(volume).free))
         wait_until(
             lambda: client.set("key", "x" * 10_000) and "BUG REPORT" in replica.log("redis"),

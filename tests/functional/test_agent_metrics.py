@@ -36,7 +36,7 @@ def serve(node: Node, keys: str = "", scheme: str = "redis") -> None:
     settings["listen"] = f"{node.host}:{c.EXPORTER_PORT}"
     settings["address"] = f"{scheme}://{node.host}:{c.REDIS_PORT}"
     settings["sentinels"] = [f"redis://{node.host}:{c.SENTINEL_PORT}"]
-    node.set(metrics=settings | {"skipNames": True})
+    node.set(metrics=settings | {"skipVerify": True})
     node.spawn(c.AGENT, "serve-metrics", log="exporter")
     wait_for_port(node.host, c.EXPORTER_PORT)
 

@@ -120,7 +120,7 @@ def test_data_of_a_full_sync_is_as_old_as_its_start_also_after_a_restart(
     replica.kill("redis")
     replica.clear_logs()
     primary.clear_logs()
-    replica.set(largeBytes=1, source=0.5)
+    replica.set(largeBytes=1, primaryWait=0.5)
     replica.start_redis()
     wait_for_log(primary, "Background RDB transfer terminated with success")
     primary.freeze("redis")

@@ -43,7 +43,7 @@ def is_ready(node: Node) -> bool:
 def begin_delayed_stop(node: Node) -> subprocess.Popen[bytes]:
     """Send SIGTERM, and return the agent's process once it is waiting for its peers."""
     node.clear_logs()
-    node.set(stay=2 * TIMEOUT_S, stayAsPrimary=2 * TIMEOUT_S)
+    node.set(shutdownWait=2 * TIMEOUT_S, primaryShutdownWait=2 * TIMEOUT_S)
     process = node.stop()
     wait_for_log(node, WAITING_FOR_PEERS)
     assert process.poll() is None
@@ -127,13 +127,13 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
     first, last = real_cluster.replica_nodes
     first.kill("redis")
     if reason == "accepts writes":
-        last.set(stay=0)
+        last.set(shutdownWait=0)
         assert stop_redis(last) == 0
         wait_for_no_replicas(node)
     else:
         # Pause the agent's checks, or it would set min-replicas-to-write to 0 once both replicas
         # are dead.
-        node.apply(persistence="none", tend=0)
+        node.apply(persistence="none", checkInterval=0)
         last.kill("redis")
         wait_until(lambda: not is_writable_primary(node), "writes are refused")
     process = begin_delayed_stop(node)
@@ -153,7 +153,7 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
 @pytest.mark.extended
 def test_stopping_pod_waits_no_longer_than_its_limit(real_cluster: RealCluster):
     stopped, away = real_cluster.replica_nodes
-    stopped.set(stay=0.5)
+    stopped.set(shutdownWait=0.5)
     away.kill("redis")
     assert stop_redis(stopped) == 0
     assert "not all other units have the data" in stopped.log("redis")

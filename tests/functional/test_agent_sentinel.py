@@ -129,7 +129,7 @@ def test_stalled_primary_accepts_no_write_while_it_is_replaced(real_cluster: Rea
     old = real_cluster.primary_node
     # Raise the agent's reply timeout, or it would kill the frozen Redis a second after the
     # Sentinel election.
-    old.apply(answer=TIMEOUT_S)
+    old.apply(replyTimeout=TIMEOUT_S)
     with real_cluster.writer() as writer:
         old.freeze("redis")
         # An election can fail, so wait for one that has a winner.

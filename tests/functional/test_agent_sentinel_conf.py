@@ -215,7 +215,7 @@ def test_stopping_sentinel_waits_for_redis_even_after_password_change(make_clust
     wait_until(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     node.write_files()
     # Pause the Redis agent's checks, so that only Sentinel's agent sends PUBSUB NUMSUB.
-    node.apply(tend=0)
+    node.apply(checkInterval=0)
 
     def numsub_calls() -> int:
         return node.client().info("commandstats")["cmdstat_pubsub|numsub"]["calls"]

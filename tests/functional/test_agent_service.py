@@ -137,7 +137,7 @@ class Server:
     ) -> Iterator[None]:
         """Route to a Redis in the first pod, and hold its handover lock during the block."""
         address = ADDRESSES[HOSTS[0]]
-        self.node.set(answer=3 * narrowing_limit_s)
+        self.node.set(replyTimeout=3 * narrowing_limit_s)
         self._spawn("redis-server", c.REDIS_CONF, log="redis")
         wait_for_port(address, c.REDIS_PORT)
         pods = self.objects.of_kind("pods")
@@ -264,16 +264,14 @@ def test_service_moves_in_one_change_although_agent_is_killed(server: Server, la
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    "reason", ["no handover", "another revision", "terminating", "primary too", "deadline"]
+    "reason", ["no handover", "no label with its name", "primary too", "deadline"]
 )
 def test_only_labels_move_where_narrowing_is_unsafe(server: Server, reason: str):
     selectors = []
     limit_s = 1 if reason == "deadline" else TIMEOUT_S
     with server.handing_over(is_locked=reason != "no handover", narrowing_limit_s=limit_s):
-        if reason == "another revision":
-            del server.objects.of_kind("pods")[f"{APP}-1"]["metadata"]["labels"]["redis-k8s/stage"]
-        elif reason == "terminating":
-            server.objects.mark_terminating(f"{APP}-1")
+        if reason == "no label with its name":
+            del server.objects.of_kind("pods")[f"{APP}-1"]["metadata"]["labels"][POD_NAME]
         elif reason == "primary too":
             spec = {"type": "NodePort", "selector": AT_REST, "ports": [{"port": 6379}]}
             server.objects.create("services", NAMESPACE, {"metadata": {"name": "x"}, "spec": spec})
@@ -444,7 +442,6 @@ def test_narrowed_selector_is_restored_while_no_primary_is_known(server: Server)
 
 @pytest.mark.extended
 def test_selector_that_names_another_pod_is_restored_before_route_is_reported(server: Server):
-    # An older agent adds the role, and leaves the name.
     spec = {"selector": NARROWED | AT_REST, "publishNotReadyAddresses": True}
     server.objects.of_kind("services")[APP]["spec"] |= spec
     server.start_and_route()
@@ -522,7 +519,7 @@ def test_only_replicas_service_requires_ready_pods(server: Server):
         return {name: each["spec"].get(flag, False) for name, each in services.items()}
 
     server.trusted = True
-    # In the second round the Services exist without the flag, as in an earlier revision.
+    # In the second round the Services exist without the flag.
     for _ in range(2):
         server.node.host_path(c.HELPERS_STATUS).unlink(missing_ok=True)
         server.start_and_route()

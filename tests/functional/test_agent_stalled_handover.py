@@ -44,7 +44,7 @@ def test_abort_after_long_pause_leaves_unfencing_to_local_agent(real_cluster: Re
         return "-NOGOODSLAVE No suitable replica to promote"
 
     with proxy_for(node, real_cluster.hosts, refuse_late) as proxy:
-        node.set(answer=TIMEOUT_S)
+        node.set(replyTimeout=TIMEOUT_S)
         assert hand_over(node, target) == 1
         sent = [each.words for each in proxy.commands if each.host == node.host]
     guards = [
@@ -72,7 +72,7 @@ def test_abort_after_long_pause_unfences_primary_if_its_only_peer_is_lost(
             target.kill()
 
     with proxy_for(node, cluster.hosts, kill_target):
-        node.set(offsets=pause_ms(node.state) / 1000)
+        node.set(catchUpTimeout=pause_ms(node.state) / 1000)
         assert hand_over(node) == 1
     assert "did not catch up" in node.log("hand-over")
     cluster.write_unpaused(node.host, "taken again")
@@ -98,7 +98,7 @@ def test_abort_acknowledges_no_write_if_sentinels_of_two_units_have_failed_over(
             node.thaw()
 
     with proxy_for(node, cluster.hosts, stall_primary):
-        node.apply(answer=TIMEOUT_S)
+        node.apply(replyTimeout=TIMEOUT_S)
         assert hand_over(node) == 1
     with pytest.raises(redis.RedisError, match="NOREPLICAS|closed"):
         waiting.read_response()
@@ -124,9 +124,9 @@ def test_old_primary_stays_ineligible_if_it_is_demoted_during_check_by_its_agent
 
     # Keep the old primary from syncing with the new one.
     node.client().config_set("masterauth", "wrong")
-    target.set(sync=0)
+    target.set(syncTimeout=0)
     with proxy_for(node, real_cluster.hosts, delay_check) as proxy:
-        node.set(answer=TIMEOUT_S)
+        node.set(replyTimeout=TIMEOUT_S)
         assert is_checking.wait(TIMEOUT_S)
         process = target.spawn(c.AGENT, "hand-over", node.host, target.host, log="hand-over")
         code = process.wait(timeout=TIMEOUT_S)
@@ -146,7 +146,7 @@ def test_no_replica_becomes_eligible_once_next_handover_has_begun(real_cluster: 
                 next_handover.enter_context(handover_lock(target))
 
         with proxy_for(node, real_cluster.hosts, begin_next_handover):
-            node.set(sync=1)
+            node.set(syncTimeout=1)
             assert hand_over(node, target.host) == 0
         assert node.redis.view().priority == c.NOT_ELIGIBLE
     wait_for_eligibility(node)
@@ -170,22 +170,10 @@ def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
 
     real_cluster.pause_agent_checks()
     with proxy_for(node, real_cluster.hosts, delay_demotion):
-        node.set(answer=TIMEOUT_S)
+        node.set(replyTimeout=TIMEOUT_S)
         assert hand_over(node, target) == 0
     assert priorities == ["0", "1"]
     assert priority(node.host) == priority(other) == "1"
-
-
-def test_replica_agent_ends_abandoned_pause_on_primary(real_cluster: RealCluster):
-    """The primary may run an older agent that does not recognise the handover's pause."""
-    node = real_cluster.primary_node
-    node.apply(tend=0)
-    with node.client() as client:
-        client.config_set(c.MAX_LAG_SETTING, 0, "min-replicas-to-write", c.START_GUARD)
-        client.client_pause(int(2000 * TIMEOUT_S), all=False)
-        with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
-            node.client(timeout_s=TIMEOUT_S).set("waits for the end of the pause", 1)
-        client.config_set("min-replicas-to-write", 1)
 
 
 @pytest.mark.long

@@ -122,7 +122,7 @@ def test_promotion_needs_force_if_source_is_down(node: Node, source_server: Redi
     source_server.client.config_set("repl-diskless-sync", "no")
     set_epoch(node.cluster, 1)
     assert_replicates(node.cluster, source_server, "last")
-    node.set(linkDown=0.5)
+    node.set(linkDownTimeout=0.5)
     source_server.kill()
     wait_for_log(node, "there is no link")
     assert not node.redis.view().follows_source

@@ -173,7 +173,7 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
     with contextlib.closing(Balancer(old)) as address:
         start_standby(node, old, secret)
         new.catch_up(old)
-        node.set(linkDown=1)
+        node.set(linkDownTimeout=1)
         old.kill()
         new.client.replicaof("NO", "ONE")
         address.servers = (new,)

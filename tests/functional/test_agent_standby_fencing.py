@@ -203,7 +203,7 @@ def test_source_write_during_final_catch_up_fails_promotion(
     node: Node, source_server: RedisServer
 ):
     follow(node, source_server)
-    node.set(quiet=3)
+    node.set(quietPeriod=3)
     process = node.spawn(c.AGENT, "promote", log="promote")
     wait_until(lambda: "is in sync" in node.log("promote"), "the quiet period starts")
     node.client().client_pause(60_000, all=False)

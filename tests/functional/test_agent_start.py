@@ -387,7 +387,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
     # Pause the checks of the replicas' pod agents, which would set replica-priority to 0 after 2 s
     # without a replication link.
     for host in (prompt, late):
-        real_cluster.nodes[host].apply(tend=0)
+        real_cluster.nodes[host].apply(checkInterval=0)
     real_cluster.redis(late).set({"masterauth": "wrong"})
     node.restart_redis()
     wait_until(
@@ -409,7 +409,7 @@ def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     node = real_cluster.primary_node
     real_cluster.make_ineligible(*real_cluster.replicas)
     kill_and_wait_for_sdown(real_cluster, node)
-    node.set(noticed=10**6)
+    node.set(failoverWait=10**6)
     node.start_redis()
     wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     wait_for_log(node, "guarded start: primary")
@@ -447,7 +447,7 @@ def kill_and_wait_for_sdown(real_cluster: RealCluster, node: Node) -> None:
 @pytest.mark.real_timing
 def test_primary_reported_down_waits_until_no_failover_can_start(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    node.set(noticed=5)
+    node.set(failoverWait=5)
     # With an unreachable quorum, the Sentinels report sdown but never fail over.
     for host in real_cluster.hosts:
         real_cluster.sentinel(host).set_option("quorum", "4")

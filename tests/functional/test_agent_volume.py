@@ -129,11 +129,11 @@ def is_published_as_full(node: Node) -> bool:
 def test_durable_primary_that_exits_at_a_failed_write_is_replaced(form):
     cluster = form(persistence="durable")
     old = cluster.primary_node
-    old.apply(tend=0)  # The volume fills up between two ticks.
+    old.apply(checkInterval=0)  # The volume fills up between two ticks.
     with no_writes_lost(cluster):
         fill(old)
         wait_for_log(old, EXITED)
-        old.set(tend=0.2)
+        old.set(checkInterval=0.2)
         wait_until(lambda: old.host not in cluster.named, "a replica is the primary")
     free(old)
     wait_until(cluster.is_settled, "the former primary is an eligible replica")
@@ -237,11 +237,11 @@ def test_reserve_takes_the_writes_that_a_suddenly_full_volume_has_refused(form):
     replica.kill()
     wait_until(lambda: write_guard(primary) == 0, "the primary needs no replica")
     client, value = primary.client(), "x" * 20_000
-    primary.apply(tend=0)
+    primary.apply(checkInterval=0)
     fill(primary)
     assert client.set("last", value)
     assert client.info("persistence")["aof_last_write_status"] == "err"
-    primary.set(tend=0.2)
+    primary.set(checkInterval=0.2)
     wait_until(client.ping, "the write is in the AOF")
     wait_until(lambda: write_guard(primary) == int(c.START_GUARD), "writes are refused")
 
@@ -499,7 +499,7 @@ def fill_with_history(cluster: RealCluster, nodes: list[Node]) -> dict[str, str]
     primary, records, number = cluster.primary_node, {}, 0
     client = primary.client()
     for node in nodes:
-        node.apply(tend=0)
+        node.apply(checkInterval=0)
     while shutil.disk_usage(volume(nodes[0])).free >= FULL_BELOW - MIB:
         write_records(client, range(number, number := number + 1), records)
         assert client.wait(len(cluster.hosts) - 1, 10_000) == len(cluster.hosts) - 1
@@ -533,7 +533,7 @@ def test_volumes_that_are_full_of_history_recover_one_at_a_time(form):
     records = fill_with_history(cluster, nodes)
     for node in nodes:
         node.client().config_set("rdb-key-save-delay", 10_000)
-        node.set(tend=0.2)
+        node.set(checkInterval=0.2)
     wait_for_recovery(cluster, records)
     assert not [node for node in nodes if EXITED in node.log("redis")]
 
@@ -546,7 +546,7 @@ def test_stopped_replicas_recover_from_volumes_that_are_full_of_history(form, si
     records = fill_with_history(cluster, replicas)
     for node in replicas:
         node.kill("redis")
-        node.set(tend=0.2)
+        node.set(checkInterval=0.2)
     for node in replicas:
         node.start_redis()
     primary = cluster.primary
@@ -564,10 +564,10 @@ def test_replicas_recover_beside_a_primary_that_has_suspended_its_aof(form):
     records = fill_with_history(cluster, nodes)
     fill(primary, leaving=FULL_BELOW // 2)
     client.pexpire(expiring, 5000)
-    primary.set(tend=0.2)
+    primary.set(checkInterval=0.2)
     wait_for_log(primary, "the append-only file is suspended")
     for node in replicas:
-        node.set(tend=0.2)
+        node.set(checkInterval=0.2)
     wait_for_recovery(cluster, records)
 
 
@@ -580,7 +580,7 @@ def test_history_stays_while_a_majority_would_lack_the_data(form, size: int):
     for node in others:
         node.kill("redis")
     for node in (primary, replica):
-        node.set(tend=0.2)
+        node.set(checkInterval=0.2)
     wait_for_log(replica, "not eligible: its volume is full")
     for _ in range(5):
         replica.wait_for_check()

@@ -299,7 +299,7 @@ def test_primary_that_is_replaced_during_script_is_killed(real_cluster: RealClus
     """A busy Redis cannot be demoted, and would acknowledge writes once the script ends."""
     old = real_cluster.primary_node
     # The agent waits this long for the crash report, which names the command.
-    old.apply(answer=REPLY_TIMEOUT_S)
+    old.apply(replyTimeout=REPLY_TIMEOUT_S)
     client = old.client(timeout_s=TIMEOUT_S)
     client.config_set("busy-reply-threshold", 500)
     with pytest.raises(redis.ConnectionError):

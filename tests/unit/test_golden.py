@@ -298,7 +298,7 @@ def test_refresh_preserves_standby_state(
         "replicas": login["replicas"].split(","),
         # If either value changed, the pod agent's saved report on the source would be invalid.
         "id": report["id"],
-        "term": report["term"],
+        "standbyEpoch": report["term"],
     }
     source = juju.agent_config(0, c.REDIS)["source"]
     assert {key: source[key] for key in expected} == expected

@@ -68,7 +68,7 @@ def fake_pod_files(
     monkeypatch: pytest.MonkeyPatch, password: str, ca: str = "", returncode: int = 0
 ) -> None:
     """Fake the pods' cluster.json and CA file."""
-    known = {"password": password, "authorities": "/ca.pem" if ca else ""}
+    known = {"password": password, "caFile": "/ca.pem" if ca else ""}
     files = {"/etc/redis-k8s/cluster.json": json.dumps(known), "/ca.pem": ca}
 
     def read(_model: Model, _unit: str, _container: str, command: list[str]) -> SimpleNamespace:

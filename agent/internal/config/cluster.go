@@ -28,7 +28,7 @@ type Cluster struct {
 	User            string
 	Password        string
 	TLS             TLSMode
-	CAFile          string `json:"authorities"` // path of the CA bundle
+	CAFile          string // path of the CA bundle
 	ClientCert      string // path of the client certificate and its key; empty if none is presented
 	PlainPort       int    // the port without TLS beside a TLS port, or 0
 	ReplTimeout     int    // in seconds
@@ -39,12 +39,12 @@ type Cluster struct {
 	PauseMS         int    // how long writes may be paused before Sentinel reports the primary as down
 	Persistence     Persistence
 	PauseAfter      PauseAfter
-	SystemUsers     []string `json:"ownUsers"`    // users whose connections do not count as clients
-	ReservedClients int      `json:"clientsRoom"` // connections reserved on top of the client limit
+	SystemUsers     []string // users whose connections do not count as clients
+	ReservedClients int      // connections reserved on top of the client limit
 	Sentinel        ServerCertificate
 	External        External
 	Metrics         Metrics
-	StandbyEpoch    StandbyEpoch `json:"term"` // latest standby epoch that the Juju leader has published
+	StandbyEpoch    StandbyEpoch // latest standby epoch that the Juju leader has published
 	Source          *Source      // nil if no replication source is configured
 	Limits          Limits
 
@@ -76,7 +76,7 @@ func (m MaxMemory) For(limit int) int { return cmp.Or(m.Bytes, limit*m.Percent/1
 // ServerCertificate names the TLS files of a server. Empty paths mean plain text.
 type ServerCertificate struct {
 	Cert, Key          string
-	CAFile             string `json:"authorities"`
+	CAFile             string
 	Text               string // description of the certificate; tells the charm which certificate Sentinel started with
 	ClientCert         string // path of the server's client certificate and key; defaults to Cert and Key
 	RequiresClientCert bool
@@ -116,8 +116,8 @@ type Metrics struct {
 	Sentinels   []string // addresses of the local Sentinel that are allowed as scrape targets
 	User        string
 	Password    string
-	Certificate ServerCertificate `json:"serves"`    // the TLS files that Redis uses
-	SkipVerify  bool              `json:"skipNames"` // skip verification: a user's certificate may lack this host name
+	Certificate ServerCertificate // the TLS files that Redis uses
+	SkipVerify  bool              // skip verification: a user's certificate may lack this host name
 	Keys        []Key             // the option metrics-keys
 }
 
@@ -129,38 +129,38 @@ type Key struct {
 
 // Limits holds timeouts and related values. Only tests change them.
 type Limits struct {
-	ReplyTimeout     time.Duration `json:"answer"`  // timeout of a request to Redis or Sentinel
-	SlowReplyTimeout time.Duration `json:"patient"` // timeout of a request to a Redis that may be stalled
-	SyncTimeout      time.Duration `json:"sync"`    // time allowed for replicas to sync with a new primary
-	CatchUpTimeout   time.Duration `json:"offsets"` // time allowed for a handover target to catch up
-	LockTTL          time.Duration `json:"claim"`   // maximum age of a handover lock
+	ReplyTimeout     time.Duration // timeout of a request to Redis or Sentinel
+	SlowReplyTimeout time.Duration // timeout of a request to a Redis that may be stalled
+	SyncTimeout      time.Duration // time allowed for replicas to sync with a new primary
+	CatchUpTimeout   time.Duration // time allowed for a handover target to catch up
+	LockTTL          time.Duration // maximum age of a handover lock
 
 	// ConnectionTTL is how long a connection is reused. A server that accepts no new clients is noticed within this time.
 	ConnectionTTL time.Duration
 
 	// ShutdownWait is how long a stopping replica waits for the other units to sync. PrimaryShutdownWait is the same limit for a
 	// primary. Both are shorter than Pebble's kill-delay, to leave time to set replica-priority 0 or to hand over.
-	ShutdownWait        time.Duration `json:"stay"`
-	PrimaryShutdownWait time.Duration `json:"stayAsPrimary"`
+	ShutdownWait        time.Duration
+	PrimaryShutdownWait time.Duration
 
-	CheckInterval  time.Duration `json:"tend"`    // interval between checks of a healthy Redis; 0 disables them
-	FailoverWait   time.Duration `json:"noticed"` // how long Sentinels may take to fail over after an sdown of the primary
-	ReadinessDelay time.Duration `json:"ready"`   // time from the start of Redis until Kubernetes marks its pod ready
-	PrimaryWait    time.Duration `json:"source"`  // how long a replica waits for a primary before it loads its own data
+	CheckInterval  time.Duration // interval between checks of a healthy Redis; 0 disables them
+	FailoverWait   time.Duration // how long Sentinels may take to fail over after an sdown of the primary
+	ReadinessDelay time.Duration // time from the start of Redis until Kubernetes marks its pod ready
+	PrimaryWait    time.Duration // how long a replica waits for a primary before it loads its own data
 
 	// LinkDownTimeout applies to a primary that replicates from another deployment. If the replication link is down for this
 	// long, the pod agent runs REPLICAOF NO ONE.
-	LinkDownTimeout time.Duration `json:"linkDown"`
+	LinkDownTimeout time.Duration
 	// QuietPeriod applies when a standby is promoted and the pod agent cannot block writes on the source deployment. The
 	// promotion then requires that the source receives no writes for this long.
-	QuietPeriod time.Duration `json:"quiet"`
+	QuietPeriod time.Duration
 
 	// AOF size above which a restarting primary requests a failover, because that is faster than loading the file.
 	LargeBytes int64
 
 	// Revision is a counter that a test increases when it changes the limits. The agent logs each new value, so that the test can
 	// wait for the change to take effect.
-	Revision int `json:"generation"`
+	Revision int
 }
 
 // DefaultLimits are used for the limits that cluster.json omits.

@@ -114,7 +114,7 @@ const (
 const (
 	// WrittenAtSetting is the last write to the volume of a replica without a link, in Unix milliseconds.
 	WrittenAtSetting = "cluster-node-timeout"
-	// NotWritten is its value otherwise. It is the default of Redis, which agents up to charm version 6 leave in place.
+	// NotWritten is its value otherwise. It is the default of Redis.
 	NotWritten = 15000
 	// LacksVolumeSetting is "yes" while the volume is full or failing.
 	LacksVolumeSetting = "cluster-replica-no-failover"

@@ -4,10 +4,10 @@ package config
 type Source struct {
 	ID string // version ID that changes when IsFormer or a connection setting changes
 	// StandbyEpoch is the epoch in which the application replicates from this source. If it is 0, the source is only validated.
-	StandbyEpoch StandbyEpoch `json:"term"`
+	StandbyEpoch StandbyEpoch
 	// ConfirmedRunID is the run_id of a source server. The operator has allowed that server to overwrite the local data.
-	ConfirmedRunID string `json:"confirmed"`
-	IsFormer       bool   // this application is no longer a standby, and only monitors its former source for writes
+	ConfirmedRunID string
+	IsFormer       bool // this application is no longer a standby, and only monitors its former source for writes
 
 	Address     string // host and port; empty to discover the primary through Sentinels
 	Sentinels   []string
@@ -17,9 +17,9 @@ type Source struct {
 	User, Password                 string
 	SentinelUser, SentinelPassword string
 
-	TLS       bool
-	Cert, Key string // PEM-encoded
-	CAs       string `json:"authorities"` // PEM-encoded
+	TLS         bool
+	Cert, Key   string // PEM-encoded
+	Authorities string // PEM-encoded CAs
 }
 
 // IsThisCharm reports whether the source's credentials were issued by this charm.

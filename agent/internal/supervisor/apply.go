@@ -48,7 +48,7 @@ func (p *Applier) ApplyAll(ctx context.Context, s *control.Snapshot, actions []c
 			poll.Go(func() { p.record(a, handover.Execute(ctx, s.Cluster, s.Cluster.Host)) })
 		case control.CreateReserve, control.ReleaseReserve, control.RemoveSnapshot:
 			p.Pod.ChangeSpace(a)
-		case control.WithdrawReplica, control.SendEpoch, control.ResumePrimary:
+		case control.WithdrawReplica, control.SendEpoch:
 			poll.Go(func() { p.record(a, send(ctx, s.Cluster, node.RedisAt(s.Cluster, a.Host), nil, a)) })
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
 			p.Voter.Start(ctx, s.Cluster, a, func(err error) { p.record(a, err) })
@@ -107,7 +107,7 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 		return to.Set(ctx, config.CompressionSetting, "no")
 	case control.ResetStats:
 		return to.Do(ctx, node.Command{"CONFIG", "RESETSTAT"})
-	case control.Resume, control.ResumePrimary:
+	case control.Resume:
 		return to.Resume(ctx)
 	case control.CloseReplicaLinks:
 		return to.Disconnect(ctx, node.ReplicaLinks)

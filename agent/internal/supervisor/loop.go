@@ -62,7 +62,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	l.cluster = l.cluster.Reload()
 	if limits := l.cluster.Limits; limits.Revision > l.revision {
 		l.revision = limits.Revision
-		slog.Info("watch: new limits apply", "generation", l.revision)
+		slog.Info("watch: new limits apply", "revision", l.revision)
 	}
 	if l.memory.HasServed && l.cluster.Limits.CheckInterval == 0 {
 		return poll.Long

@@ -76,9 +76,9 @@ class AgentSource(Source):
 
     id: str = ""
     """An ID of these connection settings. The pod agent copies the ID into its report."""
-    standby_epoch: int = field(name="term", default=0)
+    standby_epoch: int = 0
     """A value of 0 tells the pod agent to check the source without replicating from it."""
-    confirmed: str = ""
+    confirmed_run_id: str = ""
     is_former: bool = False
     """This application was promoted and no longer replicates. The pod agent only checks whether
     the former source still accepts writes."""

@@ -81,7 +81,7 @@ def agent_source(state: ClusterState) -> AgentSource | None:
     source = AgentSource(**asdict(view.source), id=source_id)
     is_ordered = order and (order.standby_epoch, order.secret) == (view.epoch, view.secret)
     if order and is_ordered and order.is_ready:
-        return replace(source, standby_epoch=order.standby_epoch, confirmed=order.confirmed)
+        return replace(source, standby_epoch=order.standby_epoch, confirmed_run_id=order.confirmed)
     if state.is_leader and was_promoted(state):
         # After a promotion, the pod agent only checks whether the former source accepts writes.
         # Use a different ID, so that the result is not mistaken for a passed replication check.

@@ -279,10 +279,10 @@ class Pair:
 
     def stop_source_for_long(self) -> None:
         """Stop the source until the standby's Redis gives up the link and becomes a primary."""
-        self.node.set(linkDown=0.5)
+        self.node.set(linkDownTimeout=0.5)
         self.source.shut_down()
         wait_until(lambda: info(self.standby)["role"] == "master", "the standby gives up the link")
-        self.node.set(linkDown=60)
+        self.node.set(linkDownTimeout=60)
         self.source.start()
 
     def crash_source(self) -> None:

@@ -15,6 +15,7 @@ import contextlib
 import itertools
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -85,9 +86,20 @@ class Timeouts:
 
 
 PRODUCTION = Timeouts(DOWN_AFTER_MS, {})
-RELAXED = Timeouts(600_000, {"answer": scaled(3), "offsets": scaled(5), "sync": scaled(5)})
+RELAXED = Timeouts(
+    600_000, {"replyTimeout": scaled(3), "catchUpTimeout": scaled(5), "syncTimeout": scaled(5)}
+)
 """Timeouts so long that a stall of the test machine causes no failover."""
-_GENERATIONS = itertools.count(1)
+_REVISIONS = itertools.count(1)
+_TIME_LIMITS = {
+    name[0].lower() + name[1:]
+    for name in re.findall(
+        r"^\t(\w+) +time\.Duration",
+        (Path(__file__).parents[3] / "agent/internal/config/cluster.go").read_text(),
+        re.MULTILINE,
+    )
+}
+"""The durations among the pod agent's ``Limits``. The agent would ignore a misspelt name."""
 
 
 def wait_until(
@@ -149,7 +161,7 @@ class Node:
         self.planned = planned
         self.directory = directory
         self.config = Config(down_after_ms=timeouts.down_after_ms)
-        self._limits_s = {"tend": 0.2, "ready": 0, **timeouts.limits_s}
+        self._limits_s = {"checkInterval": 0.2, "readinessDelay": 0, **timeouts.limits_s}
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
         self._spawned: list[subprocess.Popen[bytes]] = []
         for name in ("etc/live", "data/sentinel", "charm/bin", "charm/shims", "root"):
@@ -204,8 +216,8 @@ class Node:
             if name in cluster or isinstance(value, bool):
                 cluster[name] = value
             else:
-                is_time = name not in ("largeBytes", "generation")
-                limit = round(float(str(value)) * 10**9) if is_time else value
+                assert name in _TIME_LIMITS or name in ("largeBytes", "revision"), name
+                limit = round(float(str(value)) * 10**9) if name in _TIME_LIMITS else value
                 cluster.setdefault("limits", {})[name] = limit
         fresh = path.with_name(".cluster.json")
         fresh.write_text(json.dumps(cluster))
@@ -213,9 +225,9 @@ class Node:
 
     def apply(self, **values: object) -> None:
         """Override values in cluster.json, and wait until the running agent has read them."""
-        generation = next(_GENERATIONS)
-        self.set(**values, generation=generation)
-        line = f"new limits apply generation={generation}\n"
+        revision = next(_REVISIONS)
+        self.set(**values, revision=revision)
+        line = f"new limits apply revision={revision}\n"
         wait_until(lambda: line in self.log("redis"), f"the agent of {self.host} reads its file")
 
     def wait_for_check(self) -> None:
@@ -509,7 +521,7 @@ class RealCluster:
     def pause_agent_checks(self) -> None:
         """Stop the pod agents from reverting a test's Redis settings, until ``settle``."""
         for node in self.nodes.values():
-            node.set(tend=0)
+            node.set(checkInterval=0)
         for node in self.nodes.values():
             if node.is_running("redis"):
                 node.apply()

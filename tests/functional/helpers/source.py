@@ -126,7 +126,7 @@ def promote(node: Node, *force: str, quiet_s: float = 1) -> StandbyPromotion | s
     The first write ends the quiet period.
     """
     (node.directory / "promote.log").unlink(missing_ok=True)
-    node.set(quiet=quiet_s)
+    node.set(quietPeriod=quiet_s)
     code = node.spawn(c.AGENT, "promote", *force, log="promote").wait(timeout=TIMEOUT_S)
     return node.log("promote") if code else agent_reports.standby_promotion(node.log("promote"))
 

@@ -1,32 +1,26 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The selector of the primary Service is narrowed in a handover, and never in a rollback."""
-
-from pathlib import Path
+"""The selector of the primary Service is narrowed in a handover, and then restored."""
 
 import pytest
 
 from lab.kubernetes.objects import NAME_LABEL
 from lab.waiting import wait_until
 from tests.lab.clients.helpers.service import routing_problems
-from tests.lab.helpers.releases import unpack
 from trials.bench import handover, runner
-from trials.cluster import APP, ROLL_LIMIT_S, SETTLE_LIMIT_S
+from trials.cluster import APP, SETTLE_LIMIT_S
 
 AT_REST = {NAME_LABEL: APP, "role": "primary"}
 
 
 @pytest.mark.long
-def test_selector_is_restored_without_old_primary_and_untouched_in_rollback(tmp_path: Path):
+def test_selector_is_restored_without_old_primary():
     with runner.deployed("test-selector", 3, settings=handover.SETTINGS) as cluster:
         model = cluster.model
 
         def selector() -> dict[str, str]:
             return model.objects("services")[APP]["spec"]["selector"]
-
-        def patches() -> list[str]:
-            return [r for r in model.api_requests() if r.startswith("PATCH") and "/services/" in r]
 
         cluster.restore(3)
         cluster.move_primary(f"{APP}/0")
@@ -39,15 +33,3 @@ def test_selector_is_restored_without_old_primary_and_untouched_in_rollback(tmp_
         wait_until(lambda: selector() == AT_REST, "the usual selector", SETTLE_LIMIT_S)
         model.thaw(f"{APP}/1", "sentinel", "keep-service")
         cluster.restore(3)
-
-        # The first handover of this rollback is among new agents alone.
-        cluster.move_primary(f"{APP}/2")
-        cluster.until(lambda: routing_problems(cluster))
-        before = patches()
-        model.refresh(APP, unpack("edbb934", tmp_path))
-        wait_until(lambda: cluster.primary() not in (None, f"{APP}/2"), "a handover", ROLL_LIMIT_S)
-        cluster.until(lambda: cluster.rolling() or cluster.problems(3), ROLL_LIMIT_S)
-        pods = model.objects("pods").values()
-        assert not any("redis-k8s/stage" in pod["metadata"]["labels"] for pod in pods)
-        assert patches() == before
-        assert selector() == AT_REST

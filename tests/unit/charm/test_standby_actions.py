@@ -38,7 +38,9 @@ class Agent:
 
     def report(self) -> SourceReport | None:
         source = self.source
-        return source and SourceReport(source["id"], source["term"], run_id="run", **self.found)
+        return source and SourceReport(
+            source["id"], source["standbyEpoch"], run_id="run", **self.found
+        )
 
     def promote(self, _: bool) -> StandbyPromotion:
         if self.promotion is None:
@@ -100,14 +102,14 @@ def test_invalid_secret_revision_blocks_and_keeps_replicating(juju: Juju, agent:
     make_standby(juju)
     juju.client_secrets = (testing.Secret(URL, latest_content={"uri": "x"}, id=SECRET_ID),)
     assert "unknown key uri" in juju.update_status(0).app_status.message
-    assert (agent.source["address"], agent.source["term"]) == ("old:6379", 1)
+    assert (agent.source["address"], agent.source["standbyEpoch"]) == ("old:6379", 1)
 
 
 def test_rejected_promotion_changes_nothing(juju: Juju, agent: Agent):
     make_standby(juju)
     with pytest.raises(testing.ActionFailed, match="Not promoted: the link to the source is down"):
         juju.action(0, "promote-to-primary")
-    assert (juju.app_data[c.STANDBY_EPOCH_KEY], agent.source["term"]) == ("1", 1)
+    assert (juju.app_data[c.STANDBY_EPOCH_KEY], agent.source["standbyEpoch"]) == ("1", 1)
 
 
 def test_forced_promotion_reports_age_of_last_write(juju: Juju, agent: Agent):

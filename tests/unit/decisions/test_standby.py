@@ -99,7 +99,10 @@ def test_replication_waits_until_writes_and_failovers_are_fenced():
     assert waits in plan.next_steps(in_epoch(ready, 0))
     holds = tuple(SetQuorum(host, c.READ_ONLY_QUORUM + 2) for host in (H0, H1, H2))
     assert plan.next_steps(all_sentinels(ready, is_failover_suspended=False)) == (waits, *holds)
-    assert (agent_source(following()).standby_epoch, agent_source(following()).confirmed) == (
+    assert (
+        agent_source(following()).standby_epoch,
+        agent_source(following()).confirmed_run_id,
+    ) == (
         1,
         "run",
     )

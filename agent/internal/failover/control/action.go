@@ -73,12 +73,11 @@ const (
 
 // Requests to other pods. They run in the background, and none of them lowers a fence.
 const (
-	RequestFailover Kind = "request a failover"            // from the Sentinels of Hosts, until one accepts
-	HandOver        Kind = "hand over to a replica"        // package handover; it puts the fence back as it was
-	WithdrawReplica Kind = "make a replica ineligible"     // Host
-	SendEpoch       Kind = "send the term to a replica"    // Value to Host
-	ResumePrimary   Kind = "unpause writes on the primary" // Host
-	Bootstrap       Kind = "start the first generation"    // these four are tasks of package quorum
+	RequestFailover Kind = "request a failover"         // from the Sentinels of Hosts, until one accepts
+	HandOver        Kind = "hand over to a replica"     // package handover; it puts the fence back as it was
+	WithdrawReplica Kind = "make a replica ineligible"  // Host
+	SendEpoch       Kind = "send the term to a replica" // Value to Host
+	Bootstrap       Kind = "start the first generation" // these four are tasks of package quorum
 	Campaign        Kind = "win the election"
 	Maintain        Kind = "admit units to the generation"
 	JoinUnchecked   Kind = "replicate without a generation" // from Host

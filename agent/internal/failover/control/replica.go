@@ -20,7 +20,7 @@ const (
 type replicaMemory struct {
 	behind    stopwatch // the replica has no link, although the primary is healthy
 	noPrimary stopwatch // the empty replica has no primary to sync from
-	checkedAt time.Time // when it last looked for an abandoned pause
+	checkedAt time.Time // when it last polled the primary
 	// catchUpTo is where the primary's stream ended when the replica was otherwise ready to become eligible.
 	catchUpTo topology.Position
 	// wasPrimary holds until its first link. Sentinel may have demoted it, which leaves it eligible without the writes since.
@@ -41,13 +41,13 @@ func (t *tick) superviseReplica() (isReady bool) {
 	}
 	t.Memory.standby.joinedEpoch = 0
 	t.repointReplica()
-	t.resumePrimary()
+	t.pollPrimary()
 	hasUsualGuard := t.resetGuard()
 	hasWithdrawn := t.withdraw()
 	switch {
 	case hasWithdrawn || r.Link != topology.LinkUp || !t.isPersisted():
 		return false
-	case !c.IsPlanned() || r.Priority == config.Eligible: // Charm versions up to 3 set another non-zero priority.
+	case !c.IsPlanned() || r.Priority == config.Eligible:
 		return true
 	case !hasUsualGuard || t.primary() == nil:
 	case t.reasonToStayIneligible() != "":
@@ -96,7 +96,7 @@ func (t *tick) hasCaughtUp(primary topology.Stream) bool {
 	return HasCaughtUp(&t.Redis.Info, end.Offset, t.Memory.StandbyEpoch)
 }
 
-// isFarBehind goes by a reply of the primary that another rule has asked for; resumePrimary does so regularly.
+// isFarBehind goes by a reply of the primary that another rule has asked for; pollPrimary does so regularly.
 func (t *tick) isFarBehind() bool {
 	if !t.isCurrent(t.Primary) {
 		return false
@@ -185,28 +185,16 @@ func (t *tick) resetGuard() (isSet bool) {
 	} else if r.IsFenced() && r.IsLocked && r.IsEligible() {
 		return false // It is the target of a handover.
 	}
-	if r.Guard == 0 && r.IsEligible() {
-		// Up to charm version 6, a handover sets 0 on its target, so that the first clients need not wait for a replica.
-		if primary := t.primary(); primary == nil || primary.IsLocked {
-			return false
-		}
-	}
 	t.do(Action{Kind: SetGuard, Value: usual})
 	return false
 }
 
-// resumePrimary ends a CLIENT PAUSE that an interrupted handover has left on the primary. During a refresh, the primary's own
-// agent may be too old to do that. The fence stays.
-func (t *tick) resumePrimary() {
+// pollPrimary queries the primary regularly, so that isFarBehind has a reply to go by.
+func (t *tick) pollPrimary() {
 	m := &t.Memory.replica
-	if t.Redis.Link != topology.LinkUp || t.since(m.checkedAt) < primaryCheckIntervals*t.Cluster.Limits.CheckInterval {
-		return
-	}
-	if primary := t.primary(); primary != nil {
+	isDue := t.Redis.Link == topology.LinkUp && t.since(m.checkedAt) >= primaryCheckIntervals*t.Cluster.Limits.CheckInterval
+	if isDue && t.primary() != nil {
 		m.checkedAt = t.now
-		if primary.IsSuspended() && !primary.IsLocked {
-			t.emit(Action{Kind: ResumePrimary, Host: primary.Host})
-		}
 	}
 }
 

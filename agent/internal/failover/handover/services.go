@@ -22,7 +22,7 @@ const (
 )
 
 // prepareServices has the target's agent start kube-proxy's rate limit, so that it ends when all Services are ready to move; see
-// package service. It does nothing without trust, with an agent of charm version 7 or older, and after the first attempt.
+// package service. It does nothing without trust, and after the first attempt.
 func (h *Handover) prepareServices(ctx context.Context, sentinel node.Sentinel, target string) {
 	redis := node.RedisAt(h.cluster, target)
 	if !redis.HasSubscriber(ctx, node.ServicesChannel) {

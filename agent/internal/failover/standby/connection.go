@@ -87,10 +87,10 @@ func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
 		}
 		settings.Certificates = []tls.Certificate{certificate}
 	}
-	if source.CAs != "" {
+	if source.Authorities != "" {
 		settings.InsecureSkipVerify = true
 		settings.VerifyConnection = func(state tls.ConnectionState) error {
-			return verifySource(state.PeerCertificates, parseCertificates(source.CAs), settings.ServerName)
+			return verifySource(state.PeerCertificates, parseCertificates(source.Authorities), settings.ServerName)
 		}
 	}
 	return settings, nil

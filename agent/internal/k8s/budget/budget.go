@@ -22,17 +22,15 @@ func Name(c *config.Cluster) string { return c.App + "-majority" }
 //
 // The budget selects only the pods that have joined. Kubernetes takes the expected number of pods from the StatefulSet, so it
 // counts every other pod as unavailable, ready or not, and lets that pod be evicted.
-func budgetChanges(c *config.Cluster, budget kube.Budget, isRefreshing bool) kube.Fields {
+func budgetChanges(c *config.Cluster, budget kube.Budget) kube.Fields {
 	changes := kube.Fields{}
-	// Any unit sets the selector, which is constant. In a refresh from charm version 6 or older, the lowest-numbered unit comes last.
+	// Any unit sets the selector, which is constant.
 	wanted := service.JoinedPods(c.App)
 	if found := budget.Spec.Selector; found == nil || !reflect.DeepEqual(found.MatchExpressions, wanted.MatchExpressions) {
 		changes["selector"] = wanted
 	}
-	// Agents up to charm version 6 set 0 while one of their pods starts during a refresh, and undo that themselves.
-	isHeld := isRefreshing && budget.Spec.MaxUnavailable == float64(0)
 	// Only one unit sets the limit, because the units learn of a new scale at different times.
-	if limit := maxUnavailable(len(c.Peers)); c.IsLowestUnit() && !isHeld && budget.Spec.MaxUnavailable != float64(limit) {
+	if limit := maxUnavailable(len(c.Peers)); c.IsLowestUnit() && budget.Spec.MaxUnavailable != float64(limit) {
 		changes["maxUnavailable"] = limit
 	}
 	return changes
@@ -51,9 +49,7 @@ func Other(c *config.Cluster, budgets []kube.Budget, pods []kube.Pod) string {
 
 // Reconcile creates or updates the application's PodDisruptionBudget. If a user's own budget selects the same pods, the
 // charm's budget is deleted instead, because Kubernetes never evicts a pod that two budgets select.
-func Reconcile(
-	ctx context.Context, api *kube.Client, c *config.Cluster, budgets []kube.Budget, pods []kube.Pod, isRefreshing bool,
-) error {
+func Reconcile(ctx context.Context, api *kube.Client, c *config.Cluster, budgets []kube.Budget, pods []kube.Pod) error {
 	pod, exists := kube.FindPod(pods, config.PodOf(c.Host))
 	if !exists {
 		return nil
@@ -77,7 +73,7 @@ func Reconcile(
 			"unhealthyPodEvictionPolicy": "AlwaysAllow",
 		})
 	}
-	if changes := budgetChanges(c, budgets[own], isRefreshing); len(changes) > 0 {
+	if changes := budgetChanges(c, budgets[own]); len(changes) > 0 {
 		return api.PatchBudget(ctx, budgets[own].Metadata, changes)
 	}
 	return nil

@@ -18,23 +18,21 @@ func TestAnyUnitSetsSelectorAndLowestSetsLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	current, old := string(encoded), `{"matchLabels": {"app.kubernetes.io/name": "db"}}`
+	current, edited := string(encoded), `{"matchLabels": {"app.kubernetes.io/name": "db"}}`
 	for _, each := range []struct {
 		name, host, peers, selector string
 		limit                       int
-		isRefreshing                bool
 		want                        kube.Fields
 	}{
-		{"at rest", "0", "0 1 2", current, 1, false, kube.Fields{}},
-		{"scaled up", "0", "0 1 2 3 4", current, 1, false, kube.Fields{"maxUnavailable": 2}},
-		{"another unit sees the new scale", "1", "0 1 2 3 4", current, 1, false, kube.Fields{}},
-		{"first refreshed unit", "2", "0 1 2", old, 0, true, kube.Fields{"selector": joined}},
-		{"an older agent blocks evictions", "0", "0 1 2", current, 0, true, kube.Fields{}},
-		{"an older agent has left them blocked", "0", "0 1 2", current, 0, false, kube.Fields{"maxUnavailable": 1}},
+		{"at rest", "0", "0 1 2", current, 1, kube.Fields{}},
+		{"scaled up", "0", "0 1 2 3 4", current, 1, kube.Fields{"maxUnavailable": 2}},
+		{"another unit sees the new scale", "1", "0 1 2 3 4", current, 1, kube.Fields{}},
+		{"the selector was edited", "2", "0 1 2", edited, 0, kube.Fields{"selector": joined}},
+		{"the limit was edited", "0", "0 1 2", current, 0, kube.Fields{"maxUnavailable": 1}},
 	} {
 		c := &config.Cluster{App: "db", Host: each.host, Peers: strings.Fields(each.peers)}
 		budget := parse[kube.Budget](t, fmt.Sprintf(`{"spec": {"maxUnavailable": %d, "selector": %s}}`, each.limit, each.selector))
-		if found := budgetChanges(c, budget, each.isRefreshing); !reflect.DeepEqual(found, each.want) {
+		if found := budgetChanges(c, budget); !reflect.DeepEqual(found, each.want) {
 			t.Errorf("%s: %v", each.name, found)
 		}
 	}

@@ -54,7 +54,6 @@ type controller struct {
 	statefulSet, budget, nodes, owners denialBackoff
 	published                          Report
 	write                              func(Report)
-	isRefreshing                       bool
 	isBudgetOutdated                   bool // the last change of the budget met a conflict
 	size                               sizeState
 	failures                           errlog.Log
@@ -113,7 +112,7 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
 		set, progress, err := refresh.Reconcile(ctx, k.api, k.cluster, probe.Pod, &k.failures)
 		if err == nil {
-			report.Forbidden, report.Refresh, k.isRefreshing = false, progress, set.IsUpdating()
+			report.Forbidden, report.Refresh = false, progress
 			k.syncSize(ctx, set, report)
 		}
 		return err
@@ -133,7 +132,7 @@ func (k *controller) syncBudget(ctx context.Context, pods []kube.Pod, report *Re
 			return err
 		}
 		report.OtherBudget = budget.Other(k.cluster, budgets, pods)
-		return budget.Reconcile(ctx, k.api, k.cluster, budgets, pods, k.isRefreshing)
+		return budget.Reconcile(ctx, k.api, k.cluster, budgets, pods)
 	})
 	// After a conflict, another agent or the disruption controller has written first. The next pass reads the new state.
 	if k.isBudgetOutdated = kube.IsOutdated(err); !k.isBudgetOutdated {

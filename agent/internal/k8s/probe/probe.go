@@ -61,7 +61,7 @@ func hasJoined(info topology.Info, stage service.Stage) bool {
 	case info.IsPrimary():
 		return true
 	case stage == "":
-		// The pod's agent is of charm version 6 or older, or has not labelled the pod yet.
+		// The pod's agent has not labelled the pod yet.
 		return info.IsEligible()
 	}
 	return stage == service.Joined

@@ -18,8 +18,8 @@ func TestRefreshWaitsUntilPodHasJoined(t *testing.T) {
 		{"filling its backlog", linked + "1", "synced", false},
 		{"ineligible during a handover", linked + "0", service.Joined, true},
 		{"without a link", "role:slave\nmaster_link_status:down", service.Joined, false},
-		{"older agent, not eligible", linked + "0", "", false},
-		{"older agent, eligible", linked + "1", "", true},
+		{"not labelled yet, not eligible", linked + "0", "", false},
+		{"not labelled yet, eligible", linked + "1", "", true},
 		{"primary with an outdated label", "role:master", "no-data", true},
 	} {
 		if hasJoined(topology.ParseInfo(each.info), each.stage) != each.want {

@@ -222,7 +222,7 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 }
 
 // refresh returns the progress of the refresh, or nil if all pods are refreshed. It also returns nil if no agent is controlling
-// the rollout through the StatefulSet partition, as in a refresh from charm version 3 or older, which sets none. A size
+// the rollout through the StatefulSet partition, as in a refresh from the previous charm, which sets none. A size
 // that awaits its check has its own report.
 func (o observation) refresh() *Refresh {
 	wanted := o.decide()

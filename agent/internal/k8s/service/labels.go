@@ -42,11 +42,11 @@ func spacing(left time.Duration) time.Duration {
 // labels are the labels of a pod. In a change, an empty value removes the label.
 type labels = map[string]string
 
-// StageOf returns the stage in a pod's labels. It is empty before the pod's agent has run, and up to charm version 6.
+// StageOf returns the stage in a pod's labels. It is empty before the pod's agent has run.
 func StageOf(pod labels) Stage { return Stage(pod[stageLabel]) }
 
 // JoinedPods selects the application's pods that have joined. A new pod has no role, so it is left out from its creation on,
-// without any agent having to react. Pods up to charm version 6 have no stage, and are selected once they have a role.
+// without any agent having to react.
 func JoinedPods(app string) *kube.Selector {
 	return &kube.Selector{
 		MatchLabels: labels{kube.NameLabel: app},
@@ -71,13 +71,10 @@ func newLabels(pods map[string]kube.Pod, primary, own string, observed Stage) ma
 			// Start from the label, because a restarted agent has not seen the pod join.
 			stage = stage.advance(observed).orNoData()
 			wanted[stageLabel] = string(stage)
-		} else if has[kube.RevisionLabel] == pods[own].Metadata.Labels[kube.RevisionLabel] {
-			// The pod has the same agent as this one, so without a stage that agent has not run yet.
-			stage = stage.orNoData()
 		}
 		if name == primary {
 			wanted[roleLabel] = primaryRole
-		} else if stage == noData {
+		} else if stage.orNoData() == noData {
 			wanted[roleLabel] = ""
 		}
 		for key, value := range wanted {

@@ -54,7 +54,6 @@ func TestLabelsFollowPrimaryAndOwnStage(t *testing.T) {
 		"several primary labels":   {pods{"own": primary, "next": primary, "other": primary}, Joined, pods{"own": replica, "other": "replica/"}},
 		"from a crashed Redis":     {pods{"own": replica, "other": "primary/no-data"}, Joined, pods{"other": "/"}},
 		"from a recreated pod":     {pods{"own": replica, "other": "primary"}, Joined, pods{"other": "/"}},
-		"from an older agent":      {pods{"own": replica, "other": "primary//old"}, Joined, pods{"other": "replica/"}},
 		"this pod is new":          {pods{"own": "", "next": primary, "other": ""}, "", pods{"own": "/no-data"}},
 		"this pod has synced":      {pods{"own": "/no-data"}, synced, pods{"own": "replica/synced"}},
 		"this Redis has restarted": {pods{"own": replica}, noData, pods{"own": "/no-data"}},

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"pod-agent/internal/config"
@@ -23,7 +22,7 @@ import (
 // separately, so it could otherwise match the restored selector against the old labels.
 const narrowedFor = time.Second
 
-// labelWait limits the wait for the labels, because a narrowed selector must not outlast these agents in a rollback.
+// labelWait limits the wait for the labels, because a narrowed Service would lose its endpoint in a failover.
 const labelWait = 15 * time.Second
 
 // narrowInHandover routes the primary Service to a new primary in one change, if this is a handover and that is safe. Whatever
@@ -44,8 +43,8 @@ func (k *controller) narrowInHandover(ctx context.Context, api *kube.Client, pod
 }
 
 func narrow(ctx context.Context, api *kube.Client, c *config.Cluster, pods map[string]kube.Pod, former, pod string) error {
-	if err := checkNoRollout(c, pods, former); err != nil {
-		return err
+	if pods[pod].Metadata.Labels[kube.PodNameLabel] != pod {
+		return fmt.Errorf("the pod %s has no label with its name", pod)
 	}
 	if holders, err := node.RedisAt(c, former).LockHolders(ctx, config.WithdrawalName); err != nil {
 		return err
@@ -71,33 +70,6 @@ func narrow(ctx context.Context, api *kube.Client, c *config.Cluster, pods map[s
 		slog.Info("primary Service: it selects the new primary by name", "pod", pod)
 	}
 	return err
-}
-
-// checkNoRollout returns an error unless every pod runs this agent and stays, apart from that of the former primary. Agents of
-// charm versions up to 6 never remove a key from the selector, so a narrowed Service would lose its endpoint in a failover.
-//
-// Without trust the StatefulSet cannot be read. But a rollout begins with the highest pod, which is then terminating, missing or
-// of another revision.
-func checkNoRollout(c *config.Cluster, pods map[string]kube.Pod, former string) error {
-	for _, host := range c.PeersAndLeaving() {
-		if _, exists := pods[config.PodOf(host)]; !exists {
-			return fmt.Errorf("the pod %s does not exist", config.PodOf(host))
-		}
-	}
-	position := slices.Index(c.Peers, former)
-	isBelowHighest := position >= 0 && position < len(c.Peers)-1
-	revision := pods[config.PodOf(c.Host)].Metadata.Labels[kube.RevisionLabel]
-	for name, pod := range pods {
-		switch has := pod.Metadata.Labels; {
-		case has[kube.RevisionLabel] != revision || StageOf(has) == "":
-			return fmt.Errorf("the pod %s may have another revision of the agent", name)
-		case has[kube.PodNameLabel] != name:
-			return fmt.Errorf("the pod %s has no label with its name", name)
-		case pod.IsTerminating() && (name != config.PodOf(former) || !isBelowHighest):
-			return fmt.Errorf("the pod %s is terminating, possibly in a rollback", name)
-		}
-	}
-	return nil
 }
 
 // onlyPrimaryService returns the application's Service, or an error if clients can reach the primary through anything that would

@@ -1,45 +1,10 @@
 package service
 
 import (
-	"strings"
 	"testing"
 
-	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
 )
-
-func TestSelectorIsNeverNarrowedInRollout(t *testing.T) {
-	const joined = "replica/joined"
-	c := &config.Cluster{Host: "db-1.m", Peers: []string{"db-0.m", "db-1.m", "db-2.m"}}
-	for name, test := range map[string]struct {
-		former, highest, terminating string
-		isSafe                       bool
-	}{
-		"switchover":                       {"db-2", joined, "", true},
-		"deleted pod":                      {"db-0", joined, "db-0", true},
-		"rollback begins with the primary": {"db-2", joined, "db-2", false},
-		"rollback begins with a replica":   {"db-0", joined, "db-2", false},
-		"first pod is being recreated":     {"db-0", "missing", "", false},
-		"first pod has another revision":   {"db-0", joined + "/old", "", false},
-		"agent publishes no stage":         {"db-0", "replica", "", false},
-		"several pods are deleted":         {"db-0", joined, "db-0 db-1", false},
-	} {
-		pods := podsWith(map[string]string{"db-0": joined, "db-1": joined, "db-2": test.highest})
-		for name, pod := range pods {
-			pod.Metadata.Labels[kube.PodNameLabel] = name
-			if strings.Contains(test.terminating, name) {
-				pod.Metadata.DeletionTimestamp = "now"
-			}
-			pods[name] = pod
-		}
-		if test.highest == "missing" {
-			delete(pods, "db-2")
-		}
-		if err := checkNoRollout(c, pods, test.former+".m"); (err == nil) != test.isSafe {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
 
 func TestSelectorIsNarrowedOnlyWithoutAnotherRouteToPrimary(t *testing.T) {
 	for name, test := range map[string]struct {

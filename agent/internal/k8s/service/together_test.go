@@ -19,7 +19,6 @@ func TestTargetLeavesReadsOnlyIfAnotherReplicaServesThem(t *testing.T) {
 		mayLeave                     bool
 	}{
 		"three units":              {replica, replica, "True", "", true},
-		"the other is older":       {replica, "replica//old", "True", "", true},
 		"two units":                {replica, "", "", "", false},
 		"the other has no data":    {replica, "/no-data", "True", "", false},
 		"the other is not ready":   {replica, replica, "False", "", false},

@@ -158,7 +158,7 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 }
 
 // staleHolders returns the lock holders that have stopped sending PINGs: a lost pod's connection stays open for minutes. It skips
-// unnamed holders, because agents up to charm version 5 set no client name and send no PINGs.
+// the subscribers of other channels.
 func (r Redis) staleHolders(clients []topology.Client) (stale []topology.Client) {
 	for _, each := range clients {
 		isAgent := each.Name == config.HandoverChannel || each.Name == config.WithdrawalName
