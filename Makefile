@@ -285,21 +285,3 @@ lock: ## Update uv.lock and the requirements from pyproject.toml; needs uv (ARGS
 	uv lock $(ARGS)
 	uv export --quiet --no-hashes --no-annotate --no-dev --output-file requirements.txt
 	uv export --quiet --no-hashes --no-annotate --output-file requirements-dev.txt
-
-# Aliases, for scripts that were written against earlier releases.
-alerts: chaos-alerts
-backups: bench-large-backup
-clients: bench-clients
-confirmed: soak-quorum
-faults: chaos-matrix
-life: soak-operations
-move: bench-migration
-nemesis: soak-faults
-pairs: chaos-standby
-quorum: bench-quorum
-recording: bench-archiver
-rewinds: chaos-pitr
-security: soak-security
-stalls: bench-stalls
-throughput: bench-throughput
-versions: soak-versions

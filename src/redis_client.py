@@ -52,8 +52,7 @@ def tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
         return {}
     if not (transport.authorities or is_local):
         raise OSError("it uses TLS, and no CA is known yet")
-    presents = transport.presents_to_all or is_local
-    certificate = transport.certificate if presents else None
+    certificate = transport.certificate
     return {
         "ssl": True,
         "ssl_certfile": certificate and _file_in_memory(certificate.pem),

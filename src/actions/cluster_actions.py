@@ -156,9 +156,6 @@ class Actions(ops.Object):
     def _replace_client_certificate(self, state: ClusterState, user: str) -> dict[str, str]:
         if user:
             raise ActionError(messages.CERTIFICATE_OR_USER)
-        # An older revision would neither accept the new certificate nor keep its seed.
-        if old := [host for host in state.planned if state.rollout.of(host) != state.rollout.own]:
-            raise ActionError(messages.CERTIFICATE_IN_REFRESH.format(units=state.units(old)))
         if not password_rotation.is_settled(state):
             on = state.units(password_rotation.hosts_behind(state)) or state.app
             raise ActionError(messages.STILL_ROTATING.format(units=on))

@@ -34,8 +34,6 @@ def service_results(state: ClusterState) -> dict[str, str]:
         else:
             outside = sum(not state.is_unit(host) for host in redis.replicas)
             results["replicas-in-sync"] = str(max(0, redis.connected_replicas - outside))
-            # The name up to charm version 2, kept for scripts.
-            results["replicas-in-step"] = results["replicas-in-sync"]
     if sentinel is not None:
         results["sentinel"] = "running"
         results["sentinel-primary"] = sentinel.primary_host or "none"

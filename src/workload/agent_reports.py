@@ -176,7 +176,7 @@ def source(text: str) -> SourceReport | None:
 def restore_status(text: str) -> RestoreStatus | None:
     """Decode the pod agent's restore status file (``RESTORE_STATE``).
 
-    Returns None for the older plain-text format, which the pod agent later converts to JSON.
+    Returns None unless it is JSON, to which the pod agent converts it when it starts.
     """
     if not text.startswith("{"):
         return None

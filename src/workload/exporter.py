@@ -18,14 +18,12 @@ _REPORT_LIMIT_BYTES = 8192
 
 
 def fence_reasons(host: str, transport: Transport) -> tuple[str, ...]:
-    """Ask the exporter on ``host`` why its Redis refuses writes. An older one reports nothing."""
+    """Ask the exporter on ``host`` why its Redis refuses writes."""
     try:
         with contextlib.closing(_connect_to_exporter(host, transport)) as connection:
             connection.request("GET", c.FENCE_PATH)
             with connection.getresponse() as response:
                 text = response.read(_REPORT_LIMIT_BYTES).decode(errors="replace")
-        if response.status == http.client.NOT_FOUND:
-            return ()
         if response.status != http.client.OK:
             reply = f"HTTP status {response.status}"
             error = messages.NODE_REFUSED.format(host=host, port=c.EXPORTER_PORT, error=reply)

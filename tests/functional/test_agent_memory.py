@@ -461,7 +461,7 @@ def test_redis_conf_overrides_replica_buffer(make_cluster: ClusterFactory, limit
     )
     assert buffer() == setting.value
     name, kind = c.REPLICA_LIMIT.split()
-    assert kind in node.client().config_get(name)[name].split(), "edbb934e could not read it"
+    assert kind in node.client().config_get(name)[name].split()
     node.write_files()
     wait_until(lambda: int(buffer().split()[0]) < LIMIT_MB * MIB, "the agent sizes the buffer")
 

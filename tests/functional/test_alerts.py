@@ -315,7 +315,7 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
         "RedisAccessDenied",
         {**FENCED, series("redis_errors_total", "2", err="WRONGPASS"): after("0", "0+129")},
     ),
-    "wrong passwords on an older pod agent": (
+    "wrong passwords without the metric of fenced logins": (
         "RedisAccessDenied",
         {series("redis_errors_total", "2", err="WRONGPASS"): after("0", "0+9")},
     ),
@@ -551,7 +551,7 @@ def test_alert_has_severity_annotations_and_valid_runbook_link(alert: str):
         ({}, 0),
         (FENCED, 0),
         (OTHER_FAULTS["wrong passwords beside fenced replicas"][1], 45),
-        (OTHER_FAULTS["wrong passwords on an older pod agent"][1], 45),
+        (OTHER_FAULTS["wrong passwords without the metric of fenced logins"][1], 45),
     ],
 )
 def test_dashboard_does_not_count_fenced_replicas_as_wrong_passwords(

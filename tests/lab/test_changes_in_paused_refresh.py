@@ -89,8 +89,6 @@ def test_each_change_works_or_waits_for_the_end_of_the_refresh(tmp_path: Path):
         rotate_passwords(cluster)
 
         model.elect(NEW_LEADER)
-        refused = model.run(NEW_LEADER, "rotate-passwords", {"client-certificate": True})
-        assert refused.status == "failed" and "refresh" in refused.message
         assert shop.lost() == []
         remove_client(cluster, shop)
 

@@ -25,12 +25,7 @@ from core.acl_policy.acl import (
 )
 from core.values.base import replace
 
-# The credentials secret
-#
-# Users with custom ACL rules are not stored under the secret's ``users`` key. Charm versions
-# up to 3 would ignore their rules there, and give each user full access to its key prefix. They
-# are stored under the following keys, which those versions do not read.
-
+# Keys of the credentials secret.
 _CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"
 _STANDBY_PASSWORD = "follower-password"
 _CERTIFICATE = "client-certificate"

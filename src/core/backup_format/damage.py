@@ -22,10 +22,7 @@ _MARK = re.compile(
 
 
 class Mark(Value):
-    """An empty object whose name says that the stream between two offsets cannot be replayed.
-
-    Charm versions up to 6 ignore it.
-    """
+    """An empty object whose name says that the stream between two offsets cannot be replayed."""
 
     timeline: str
     first: int

@@ -163,7 +163,7 @@ class _Line(Struct):
     def can_log_in(self) -> bool:
         """Whether the user could authenticate. Raises RulesError if the line is ambiguous."""
         # Two kinds of line are ambiguous: a line with a password but no "on", and a line with
-        # "off" before "on". Charm version 4 and Redis disagree on whether such a user is
+        # "off" before "on". Their author may or may not have meant the user to be
         # enabled. Reject both, because a wrong guess would silently deny or grant access.
         if self.passwords and not (self.switches or self.is_reset):
             raise RulesError(messages.WHY_NOT_ON)

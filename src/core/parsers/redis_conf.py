@@ -164,7 +164,7 @@ def _settings_in(line: str) -> list[tuple[str, str]]:
         raise ValueError("has a character that is not printable ASCII")
     if name != BUFFER_LIMIT:
         return [(name, value)]
-    # After a rollback, charm version 6 looks up the recorded class in the reply of CONFIG GET.
+    # Name the class as the reply of CONFIG GET does.
     parts = value.lower().replace("replica", "slave").split()
     groups = [parts[at : at + 4] for at in range(0, len(parts), 4)]
     classes = ("normal", "pubsub", "slave")

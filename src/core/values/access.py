@@ -59,10 +59,7 @@ class Transport(Value):
     """Whether to verify hostnames. True if the certificates name the units' hosts."""
     own_host: str = ""
     certificate: InternalCertificate | None = None
-    """The charm's client certificate. It is always sent to the local Redis and Sentinel."""
-    presents_to_all: bool = False
-    """Whether to send the client certificate to other units too. False without mutual TLS, because
-    a unit that still runs charm version 4 or older would reject the certificate."""
+    """The charm's client certificate."""
     probes_own_redis: bool = False
     """Whether to accept either mode from the local Redis, whatever ``mode`` says."""
 

@@ -17,7 +17,6 @@ from core.state import ClusterState
 from core.steps import Requeue, SetUnitData, Step
 from core.values.access import (
     PLAIN,
-    ClientAuth,
     Material,
     Mode,
     ServedCertificate,
@@ -124,9 +123,7 @@ def redis_tls(state: ClusterState) -> ServedCertificate | None:
 
 def _awaits_client_auth(state: ClusterState) -> bool:
     """Whether to let all units learn of ``tls-auth-clients`` first, which saves a restart each."""
-    # Charm versions up to 5 never publish that it has.
-    is_one_revision = all(state.rollout.of(host) == state.rollout.own for host in state.planned)
-    return state.tls.wanted and is_one_revision and not mutual_tls.is_known_to_all(state)
+    return state.tls.wanted and not mutual_tls.is_known_to_all(state)
 
 
 def sentinel_tls(state: ClusterState) -> ServedCertificate | None:
@@ -286,7 +283,7 @@ def _next_record(state: ClusterState) -> TlsRecord:
     can_serve_tls = material is not None or Mode.TLS in (_mode(redis), _mode(old.redis))
     trusts = (*map(digest, authorities(state)), *mutual_tls.trusted_digests(state))
     return TlsRecord(
-        wants=wanted if can_serve_tls and not _awaits_plain_port(state) else Mode.PLAIN,
+        wants=wanted if can_serve_tls else Mode.PLAIN,
         authorities=_own_cas(state),
         trusts=trusts if has_loaded_cas else old.trusts,
         redis=redis or old.redis,
@@ -300,14 +297,6 @@ def _next_record(state: ClusterState) -> TlsRecord:
 def _of_other_revision(state: ClusterState) -> set[str]:
     joined = set(state.planned) - state.not_joined - {state.host}
     return {host for host in joined if state.rollout.of(host) not in ("", state.rollout.own)}
-
-
-def _awaits_plain_port(state: ClusterState) -> bool:
-    """Whether to keep TLS off during a refresh, since charm version 7 has no plain port."""
-    if not (state.clients.without_tls and _of_other_revision(state)):
-        return False
-    nodes = (state.tls.redis, *(record.redis for record in state.tls.records.values()))
-    return Mode.TLS not in map(_mode, nodes)
 
 
 def _open_connections(state: ClusterState) -> Mode:
@@ -486,7 +475,6 @@ def transport(state: ClusterState) -> Transport:
         covers_hostnames,
         state.host,
         certificate=state.tls.clients.internal,
-        presents_to_all=mutual_tls.stage(state) is not ClientAuth.OFF,
         probes_own_redis=state.tls.has_unrecorded_switch,
     )
 

@@ -7,7 +7,7 @@ Redis restarts to apply an option. The primary restarts last, after handing over
 Sentinel restarts to load new certificates (see ``tls_rollout``), and has priority over Redis.
 
 The leader writes the lock holder to the peer databag, under ``REDIS_RESTART_KEY`` or
-``SENTINEL_RESTART_KEY``. Charm versions from 2 on understand both keys.
+``SENTINEL_RESTART_KEY``.
 """
 
 from collections.abc import Iterator

@@ -17,9 +17,6 @@ from decisions.security import tls_rollout
 from decisions.sizes import sizing
 from decisions.upgrades import upgrade
 
-_RECENT_OPTIONS = ("applications-without-tls", "cpu", "memory", "metrics-keys", "volume-size")
-"""The options that a leader with charm version 6 or 7 may lack. All are empty by default."""
-
 
 def unit_note(state: ClusterState) -> tuple[str, ...]:
     """Return the status parts of the highest-numbered unit, which is refreshed first.
@@ -38,7 +35,7 @@ def unit_note(state: ClusterState) -> tuple[str, ...]:
 
 def _unknown_to_leader(state: ClusterState) -> Iterator[str]:
     """Yield the options whose values differ from those that the leader has recorded."""
-    recorded = {**dict.fromkeys(_RECENT_OPTIONS, ""), **state.config.recorded}
+    recorded = state.config.recorded
     for name, value in state.config.accepted.items():
         if OPTIONS[name].is_recorded and value != recorded.get(name, value):
             yield name

@@ -93,7 +93,4 @@ def refresh_check_results(state: ClusterState, written: int | None) -> dict[str,
         "version": version,
         "compatible-with": readers,
         "rollback-possible-until": last,
-        # The names in charm version 2, kept for scripts.
-        "may-go-to": readers,
-        "no-way-back-after": last,
     }

@@ -98,7 +98,7 @@ def test_rollout_for_an_option_names_it(juju: Juju):
 
 
 def test_refreshed_leader_refers_to_unit_statuses_for_rollback_command(juju: Juju):
-    """The ``status`` action of an earlier revision does not return the command."""
+    """The units that know the command may run no actions."""
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
     progress = f"Refresh, 1 of 3 pods: {APP}/2 cannot take over yet"
@@ -249,7 +249,7 @@ def test_status_action_has_the_statuses_that_juju_status_cuts(juju: Juju):
 
 
 def test_status_action_shows_charm_version_of_its_unit(juju: Juju):
-    juju.charms = {0: "7+0123456789ab", 1: "8+ba9876543210"}
+    juju.charms = {0: "8+0123456789ab", 1: "9+ba9876543210"}
     assert {n: juju.action(n, "status")["charm-version"] for n in juju.charms} == juju.charms
 
 

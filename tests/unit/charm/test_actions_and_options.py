@@ -276,7 +276,6 @@ def test_check_service_reports_primary(juju: Juju):
         "result": "Service is running",
         "role": "primary",
         "replicas-in-sync": "2",
-        "replicas-in-step": "2",
         "sentinel": "running",
         "sentinel-primary": host(0),
         "sentinel-primary-unit": "redis-k8s/0",

@@ -211,7 +211,7 @@ def test_primary_name_is_immutable():
         assert problem and problem.startswith(
             f'primary-name cannot be "{shown}": set it to letters'
         )
-    # The name is fixed after the first start, even if an older release recorded none.
+    # The name is fixed after the first start, even if none is recorded.
     assert named("primary", "primary") == named("", "primary") == ("primary", None)
     assert named("cache", "") == named("", "") == ("", None)
     for option, kept, name in (("other", "primary", "primary"), ("primary", "", "cache")):

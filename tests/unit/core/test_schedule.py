@@ -38,7 +38,6 @@ def test_last_and_next_due_times_are_computed(text: str, last: str, coming: str,
 
 @pytest.mark.parametrize("word", "hourly Daily midnight WEEKLY monthly yearly annually".split())
 def test_nickname_without_at_sign_expands_to_cron(word: str):
-    """Older revisions must be able to read the recorded value after a rollback."""
     fields = schedule.parse(word)
     assert fields == schedule.parse(f"@{word}")
     assert fields and len(fields.split()) == 5

@@ -60,10 +60,6 @@ def test_action_replaces_only_the_certificate(juju: Juju):
     asked, before = {"client-certificate": True}, passwords.parse(content(juju.secret))
     with pytest.raises(testing.ActionFailed, match="not both"):
         juju.action(0, "rotate-passwords", user="default", **asked)
-    juju.unit_data[1]["charm"] = "another"
-    with pytest.raises(testing.ActionFailed, match="Complete the refresh first: redis-k8s/1"):
-        juju.action(0, "rotate-passwords", **asked)
-    del juju.unit_data[1]["charm"]
 
     juju.action(0, "rotate-passwords", **asked)
     settle(juju)

@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-import json
-import tarfile
 from pathlib import Path
 from typing import Any
 
@@ -30,19 +28,14 @@ from tests.unit.support.plain_port import with_clients
 from tests.unit.support.states import H0, H1, H2, H3, at_rest
 
 ROOT = Path(__file__).parents[3]
-RELEASES = sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))
 WAITS = "Waiting for the refresh of redis-k8s/0, redis-k8s/1 to apply "
 MATERIAL = Material("cert", "key", "ca", "name", 4e9, True)
 WITHOUT_TLS = TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN)
 OLD_RECORDS = {H0: WITHOUT_TLS, H1: WITHOUT_TLS}
 
 
-def defaults_of(config_yaml: str | bytes) -> dict[str, Any]:
-    declared = yaml.safe_load(config_yaml)["options"]
-    return {name: option.get("default") for name, option in declared.items()}
-
-
-DEFAULTS = defaults_of((ROOT / "config.yaml").read_text())
+DECLARED = yaml.safe_load((ROOT / "config.yaml").read_text())["options"]
+DEFAULTS = {name: option.get("default") for name, option in DECLARED.items()}
 
 
 def accepted(changes: dict[str, Any]) -> dict[str, str]:
@@ -55,7 +48,7 @@ def paused(changes: dict[str, Any] | None = None, host: str = H2) -> ClusterStat
     return replace(
         at_rest(host=host, is_leader=False),
         config=config,
-        rollout=RolloutView("8+new" if host == H2 else "7+old", "7+old", {H2: "8+new"}),
+        rollout=RolloutView("9+new" if host == H2 else "8+old", "8+old", {H2: "9+new"}),
         maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3)),
     )
 
@@ -73,27 +66,7 @@ def test_refreshed_unit_names_the_options_that_the_old_leader_does_not_see():
 def test_only_the_highest_unit_names_them_and_only_during_the_refresh():
     state = paused({"timeout": 60})
     assert awaited_options.unit_note(replace(state, host=H1)) == ()
-    assert awaited_options.unit_note(replace(state, rollout=RolloutView("8+new", "8+new"))) == ()
-
-
-@pytest.mark.parametrize("charm", RELEASES, ids=lambda path: path.parent.name)
-def test_option_that_a_release_lacks_is_named_only_if_it_is_set(charm: Path):
-    with tarfile.open(charm) as archive:
-        member = next(each for each in archive if each.name.removeprefix("./") == "config.yaml")
-        file = archive.extractfile(member)
-        assert file
-        known = defaults_of(file.read())
-    recorded = {name: value for name, value in accepted({}).items() if name in known}
-
-    def note(changes: dict[str, Any]) -> tuple[str, ...]:
-        state = paused(changes)
-        config = replace(state.config, recorded=recorded)
-        return awaited_options.unit_note(replace(state, config=config))
-
-    assert note({}) == ()
-    assert note({"metrics-keys": "jobs", "applications-without-tls": "shop"}) == (
-        WAITS + "applications-without-tls, metrics-keys",
-    )
+    assert awaited_options.unit_note(replace(state, rollout=RolloutView("9+new", "9+new"))) == ()
 
 
 def test_settings_that_the_leader_has_not_validated_are_named():
@@ -124,7 +97,7 @@ def test_unit_with_the_new_charm_offers_no_rollback_to_its_own_revision():
     """Unit 3 was added in the pause, and only its pod has the memory that was then set."""
     state = replace(
         at_rest(4, host=H2),
-        rollout=RolloutView("8+new", "7+old", {H2: "8+new", H3: "8+new"}),
+        rollout=RolloutView("9+new", "8+old", {H2: "9+new", H3: "9+new"}),
         maintenance=MaintenanceView(
             refresh=Refresh(Phase.PAUSED, H2, (H3,), 4), charmhub_revision=80
         ),
@@ -154,13 +127,13 @@ def test_pod_that_is_refreshed_with_enable_tls_starts_like_the_old_units():
 def test_unit_that_is_added_with_enable_tls_waits_until_the_old_units_have_joined():
     state = replace(new_pod({}), not_joined=frozenset({H0, H1}))
     assert tls_rollout.redis_tls(state) is tls_rollout.sentinel_tls(state) is None
-    served = tls_rollout.redis_tls(replace(state, rollout=RolloutView("8+new", "8+new")))
+    served = tls_rollout.redis_tls(replace(state, rollout=RolloutView("9+new", "9+new")))
     assert served and served.mode is Mode.TLS
 
 
-@pytest.mark.parametrize("recorded", ["8+new", ""], ids=["one revision", "legacy charm"])
+@pytest.mark.parametrize("recorded", ["9+new", ""], ids=["one revision", "legacy charm"])
 def test_pod_follows_enable_tls_without_another_revision(recorded: str):
-    state = replace(new_pod({}), rollout=RolloutView("8+new", recorded))
+    state = replace(new_pod({}), rollout=RolloutView("9+new", recorded))
     served = tls_rollout.redis_tls(state)
     assert served and served.mode is Mode.TLS
 
@@ -176,24 +149,3 @@ def test_pod_does_not_wait_for_old_units_that_want_tls_and_cannot_start_redis():
     record = TlsRecord(Mode.TLS, sentinel=ServedCertificate("name", "cas"))
     found = tls_rollout.redis_tls(new_pod({H0: record, H1: record}))
     assert found and found.mode is Mode.TLS
-
-
-def published_wish(state: ClusterState) -> str:
-    state = replace(state, tls=replace(state.tls, redis=PLAIN, sentinel=PLAIN))
-    steps = tls_rollout.unit_steps(state)
-    (step,) = [each for each in steps if isinstance(each, SetUnitData)]
-    return json.loads(step.text)["wants"]
-
-
-def test_tls_stays_off_until_all_units_can_open_the_plain_port():
-    """On Juju 4 the old units see ``enable-tls``, and would cut off a client without TLS."""
-    eager = replace(WITHOUT_TLS, wants=Mode.TLS)
-    state = asking_for_tls({H0: eager, H1: eager})
-    assert published_wish(state) == "tls"
-
-    state = with_clients(state, without_tls=frozenset({"shop"}))
-    assert published_wish(state) == "plain"
-    assert published_wish(replace(state, rollout=RolloutView("8+new", "8+new"))) == "tls"
-
-    switched = {H0: replace(eager, redis=ServedCertificate("name", "cas")), H1: eager}
-    assert published_wish(replace(state, tls=replace(state.tls, records=switched))) == "tls"

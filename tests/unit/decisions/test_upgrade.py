@@ -144,14 +144,12 @@ def test_refresh_needs_healthy_cluster(state: ClusterState, reason: str | None):
 def test_pre_refresh_check_lists_compatible_versions(written: int | None, readers: str):
     known = versions.refresh_check_results(REST, written)
     assert readers in known["compatible-with"]
-    assert known["may-go-to"] == known["compatible-with"]
 
 
 def test_single_unit_cannot_roll_back_after_refresh():
     assert upgrade.why_not_now(at_rest(1)) is None
     known = versions.refresh_check_results(at_rest(1), 10)
     assert known["rollback-possible-until"].startswith("the refresh itself, ")
-    assert known["no-way-back-after"] == known["rollback-possible-until"]
 
 
 def test_refresh_check_fails_while_change_of_memory_is_paused():

@@ -207,7 +207,7 @@ class TlsCluster(Cluster):
             settings = self.files[c.REDIS, host].transport
             return self._can_handshake(
                 source, settings.mode, settings.authorities.split("\n"), served
-            ) and self._accepts(source, settings.presents_to_all, served)
+            )
         own = self.serves.get(source, PLAIN)
         trusted = self._bundles[own.authorities] if own.mode is Mode.TLS else ()
         if not self._can_handshake(source, own.mode, trusted, served):
@@ -231,9 +231,6 @@ class TlsCluster(Cluster):
             served,
         ):
             raise redis.ConnectionError("Connection closed by server.")
-        presents = settings.presents_to_all or client.host == settings.own_host
-        if not self._accepts(("charm", str(self.client_host)), presents, served):
-            raise redis.ConnectionError("certificate required")
         answer = super().answer(client, command)
         if " ".join(map(str, command)).startswith("SENTINEL RESET"):
             self._drop_sentinel_links(client.host, c.REDIS, c.SENTINEL)

@@ -45,12 +45,7 @@ def test_reasons_are_read(body: bytes, reasons: tuple[str, ...]):
         assert fence_reasons("127.0.0.1", Transport()) == reasons
 
 
-def test_older_agent_reports_no_reasons():
-    with exporter(404, b"404 page not found"):
-        assert fence_reasons("127.0.0.1", Transport()) == ()
-
-
-@pytest.mark.parametrize("status", [403, 500])
+@pytest.mark.parametrize("status", [403, 404, 500])
 def test_error_of_exporter_is_reported(status: int):
     with exporter(status, b"failed"), pytest.raises(RefusedError, match=f"HTTP status {status}"):
         fence_reasons("127.0.0.1", Transport())

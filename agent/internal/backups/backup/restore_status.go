@@ -1,10 +1,8 @@
 package backup
 
 import (
-	"strings"
-	"time"
-
 	"pod-agent/internal/config"
+	"pod-agent/internal/migrations"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )
@@ -41,8 +39,7 @@ func advanceStatus(from, to Phase, cause string) {
 	}
 }
 
-// migrateStatus converts a restore status file written by charm version 4 or older. Such a file remains if `juju refresh`
-// interrupted a restore.
+// migrateStatus rewrites a status file of an earlier format, so that the charm can read it too.
 func migrateStatus() {
 	text, _ := files.ReadIfExists(config.RestoreState) // Read errors are logged later, by advanceStatus.
 	if status, isOld := parseOldStatus(text); isOld {
@@ -50,15 +47,7 @@ func migrateStatus() {
 	}
 }
 
-// parseOldStatus parses the status file of an agent up to charm version 4. The first line has the start time and the backup's
-// name. The rest is the phase or an error message.
 func parseOldStatus(text string) (_ Status, isOld bool) {
-	line, state, _ := strings.Cut(text, "\n")
-	start, name, _ := strings.Cut(line, " ")
-	began, err := time.Parse(time.RFC3339, start)
-	status := Status{Name: name, BeganS: began.Unix(), Phase: Failed, Cause: state}
-	if phase, isKnown := map[string]Phase{"": Fetching, "loads": Loading, "serves": Restored}[state]; isKnown {
-		status.Phase, status.Cause = phase, ""
-	}
-	return status, err == nil
+	old, isOld := migrations.ParseRestoreStatus(text)
+	return Status{old.Name, old.BeganS, Phase(old.Phase), old.Cause}, isOld
 }
