@@ -72,12 +72,12 @@ def _commands_at_start(hook: Hook, state: ClusterState, image: Image) -> Server 
     """
     assert state.credentials
     modules = server_setup.files_to_load(state, image.modules)
-    if not (modules and any(map(module_rules.is_client_rule, state.credentials.acl(c.REDIS)))):
+    if not module_rules.depends_on_server(state.credentials, bool(modules)):
         return None
     try:
         return hook.redis_agent.list_commands(image, modules, state.setup.in_use.settings)
     except WorkloadError as e:
-        logger.warning("After a start of Redis, users with a prefix will wait for a hook: %s", e)
+        logger.warning("After a start of Redis, some permissions will wait for a hook: %s", e)
         return None
 
 

@@ -12,7 +12,7 @@ import redis
 
 from constants import NODE_PORTS, REDIS
 from core.acl_policy import module_rules
-from core.acl_policy.acl import FITTED, AclRule, digest, passwords_in
+from core.acl_policy.acl import FITTED, AclRule, digest, passwords_in, unmarked
 from core.acl_policy.commands import Module, Server
 from core.values.access import Access
 from core.values.nodes import Logins
@@ -25,18 +25,22 @@ def read(host: str, kind: str, access: Access) -> Logins:
     Sentinel's ``auth-pass`` is omitted, because that password can only be read from sentinel.conf.
     """
     with connect(host, NODE_PORTS[kind], access) as client:
-        rules = [rule.split() for rule in ask(client, "ACL LIST")]
+        accepted = _accepted(client)
         if kind == REDIS:
             setting, reply = "masterauth", ask(client, "CONFIG GET", "masterauth")
         else:
             setting = "sentinel-pass"
             reply = ask(client, "SENTINEL", "CONFIG", "GET", setting)
-    accepted = {words[1]: passwords_in(words[2:]) for words in rules}
     return Logins(
         accepted={user: digests - {FITTED} for user, digests in accepted.items()},
         used={setting: digest(flat(reply)[setting])},
         fitted=frozenset(user for user, digests in accepted.items() if FITTED in digests),
     )
+
+
+def _accepted(client: redis.Redis) -> dict[str, frozenset[str]]:
+    rules = (rule.split() for rule in ask(client, "ACL LIST"))
+    return {words[1]: passwords_in(words[2:]) for words in rules}
 
 
 def known_commands(host: str, access: Access) -> Server:
@@ -58,19 +62,30 @@ def _known_commands(client: redis.Redis) -> Server:
 def set_users(
     host: str, kind: str, rules: Iterable[AclRule], access: Access, disconnect: bool = False
 ) -> None:
-    """Create or update ACL users. With ``disconnect``, close their connections first."""
+    """Create or update ACL users. With ``disconnect``, close their connections first.
+
+    A client's connections are also closed if none of its passwords stays valid.
+    """
     with connect(host, NODE_PORTS[kind], access) as client:
         rules = list(rules)
-        if kind == REDIS and any(map(module_rules.is_client_rule, rules)):
+        has_clients = any(map(module_rules.is_client_rule, rules))
+        before = _accepted(client) if has_clients else {}
+        if kind == REDIS and has_clients:
             server = _known_commands(client)
             rules = [module_rules.fitted(rule, server) for rule in rules]
         for rule in rules:
-            if disconnect:
+            if disconnect or _revokes_all(rule, before.get(rule.name)):
                 ask(client, "ACL SETUSER", rule.name, "reset")
                 ask(client, "CLIENT KILL", "USER", rule.name)
             passwords = (f"#{each}" for each in rule.digests)
             ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rule.rights.split())
         _save(client, kind)
+
+
+def _revokes_all(rule: AclRule, before: frozenset[str] | None) -> bool:
+    if before is None or not (rule.digests and module_rules.is_client_rule(rule)):
+        return False
+    return unmarked(before).isdisjoint(rule.digests)
 
 
 def remove_user(host: str, kind: str, user: str, access: Access) -> None:

@@ -146,6 +146,15 @@ def test_caches_and_job_queues_work(node: Node):
     assert client.flushdb() and not client.keys("*")
 
 
+def test_job_queue_loads_calls_and_deletes_its_function_library(node: Node):
+    client = login(node.host, USER, PASSWORD)
+    code = "redis.register_function('push', function(k) return redis.call('rpush', k[1], 1) end)"
+    assert client.function_load(f"#!lua name=queue\n{code}", replace=True) == "queue"
+    assert "push" in str(client.function_list("queue"))
+    assert client.fcall("push", 1, "queue:jobs") == 1
+    assert client.function_delete("queue")
+
+
 def test_client_cannot_block_handover(node: Node):
     client = login(node.host, USER, PASSWORD)
     hidden = client.pubsub()
@@ -198,6 +207,26 @@ def test_removed_user_is_disconnected_from_every_node(cluster: RealCluster):
             with pytest.raises(redis.AuthenticationError):
                 login(host, USER, PASSWORD, port).ping()
     wait_until(cluster.is_settled, "the cluster is settled")
+
+
+@pytest.mark.parametrize("kind", c.NODE_PORTS)
+def test_connections_are_closed_only_when_all_passwords_are_replaced(node: Node, kind: str):
+    def accept(*passwords: str) -> None:
+        rule = acl.AclRule(USER, tuple(map(acl.digest, passwords)), acl.RULES[kind])
+        node_users.set_users(node.host, kind, [rule], ACCESS)
+
+    connection = login(
+        node.host, USER, PASSWORD, c.NODE_PORTS[kind]
+    ).connection_pool.get_connection()
+    accept("second", PASSWORD)
+    accept("second")
+    connection.send_command("PING")
+    assert connection.read_response() == "PONG"
+    accept("third")
+    with pytest.raises(redis.ConnectionError):
+        connection.send_command("PING")
+        connection.read_response()
+    assert login(node.host, USER, "third", c.NODE_PORTS[kind]).ping()
 
 
 def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(shared_node: Node):

@@ -87,6 +87,11 @@ def test_custom_rules_never_grant_reserved_commands(server: redis.Redis, rules: 
         ("~* +@all +slowlog -slowlog|get", "SLOWLOG LEN", "SLOWLOG GET, LATENCY LATEST"),
         ("~* +slowlog|get -@dangerous +latency", "LATENCY LATEST", "SLOWLOG GET"),
         ("~* -@all", "PING", "GET a, CLIENT LIST"),
+        ("-@all +publish &a", "PUBLISH a x, HELLO 3", "CLIENT TRACKING on BCAST, WAIT 1 1"),
+        ("~* +@all -function|delete", "FUNCTION LOAD x, FUNCTION LIST", "FUNCTION DELETE x"),
+        ("%R~* ~a:* +@all", "FCALL x 0", "FUNCTION LOAD x, FUNCTION LIST, FUNCTION DELETE x"),
+        ("~a:* +function|load", "FUNCTION LOAD x", "FUNCTION LIST, FUNCTION DELETE x"),
+        ("~a:* +function", "FUNCTION LIST, FUNCTION DELETE x", "FUNCTION FLUSH, FUNCTION DUMP"),
         ("~* +get +json.get (~a +set -@json)", "GET a", "SET b c"),
     ],
 )
@@ -140,11 +145,11 @@ def test_user_with_prefix_cannot_subscribe_to_other_channels(server: redis.Redis
     user = acl_rules.request_user(
         USER, "a:*", acl_rules.parse("allchannels +@all", "a:"), version=1
     )
-    ask(server, "ACL SETUSER", USER, "reset", *user.rights[c.REDIS].split())
+    node_users.set_users(HOST, c.REDIS, [acl.AclRule(USER, (), user.rights[c.REDIS])], ACCESS)
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "a:*") == "OK"
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "*") != "OK"
     user = acl_rules.request_user(USER, "__s*", acl_rules.parse("+@all", "__s"), version=1)
-    ask(server, "ACL SETUSER", USER, "reset", *user.rights[c.REDIS].split())
+    node_users.set_users(HOST, c.REDIS, [acl.AclRule(USER, (), user.rights[c.REDIS])], ACCESS)
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "__s*") != "OK"
 
 

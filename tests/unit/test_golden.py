@@ -37,12 +37,13 @@ KEY = "a-key"
 ROUNDS = 4
 """Hooks per unit that a refresh needs to converge."""
 SEALED = "configured internal passwords are made unique with the application's seal"
-MORE_RIGHTS = "clients may SORT; with all keys also KEYS, FLUSHDB and CLIENT LIST"
+OWN_RIGHTS = "each revision derives the permissions of clients from their stored rules"
 REASONS = {
     "*/peers/charm": "the recorded charm version changes",
     "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have reserved slots",
-    "07fed81/*/rights/relation-*": MORE_RIGHTS,
-    "07fed81/redis-relation/rights/default": MORE_RIGHTS,
+    "*/rights/relation-*": OWN_RIGHTS,
+    "*/redis-relation/rights/default": OWN_RIGHTS,
+    "*/exposed/rights/reports": OWN_RIGHTS,
     "210abee/*/rights/charmed-follower": "a promoted standby may probe its former source",
     "a0010b2/*/loading-process-events-interval-bytes is gone": "only for a load from the socket",
     "*/dashboards": "each revision publishes its own",

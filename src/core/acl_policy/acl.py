@@ -356,10 +356,10 @@ class Credentials(Value):
         return tuple(rules.values())
 
     def acl_file(self) -> tuple[AclRule, ...]:
-        """Return the users to write to the ACL file of a Redis server without modules.
+        """Return the users to write to the ACL file of a Redis whose commands are not known.
 
-        Redis does not start if the ACL file names an unknown command, as can happen after an image
-        change. Version-specific commands are therefore granted only at run time.
+        Redis does not start if the ACL file names an unknown command. Version-specific commands
+        are then granted at run time.
         """
         return tuple(_portable(rule) for rule in self.acl(c.REDIS))
 
@@ -367,8 +367,8 @@ class Credentials(Value):
 # ACL rules of relation users
 #
 # A user may access the keys and channels under its prefix. A user without a prefix may also run
-# KEYS, FLUSHDB and CLIENT LIST, because caches and job queues use these commands. Functions and
-# cached scripts are shared by all clients, so no client may run FUNCTION or SCRIPT FLUSH.
+# KEYS, FLUSHDB and CLIENT LIST, and manage function libraries, because caches and job queues do.
+# Functions and cached scripts are shared by all clients, so no client may flush them.
 #
 # Redis ACLs cannot deny individual channels. So clients get patterns that match every channel
 # except the internal channels of Sentinel and the charm. PSUBSCRIBE needs its exact pattern in
@@ -411,8 +411,10 @@ _SHARED = ("-function", "-script|flush", "-script|kill", "-script|debug")
 LIMITS = ("-@admin", "-@dangerous", *_SHARED)
 """Restrictions appended to all custom rules."""
 _COMMANDS = " ".join(("+@all -@admin -@dangerous +info +role +sort +sort_ro", *_SHARED))
-_WITH_ALL_KEYS = "+keys +flushdb +client|list"
+_WITH_ALL_KEYS = "+keys +flushdb +client|list +function|delete +function|list +function|load"
 """Commands that ignore key patterns, so only users without a prefix get them."""
+PREFIX_LIMITS = ("-pubsub|channels", "-pubsub|shardchannels")
+"""Restrictions of a relation user with a prefix: these commands list the channels of others."""
 SENTINEL_CLIENT_RULES = (
     "resetchannels &* -@all +@connection -@admin -@dangerous "
     "+subscribe +unsubscribe +psubscribe +punsubscribe +info +role "
@@ -431,7 +433,7 @@ def rules(resource: str) -> dict[str, str]:
     start = prefix(resource)
     patterns = channels(start)
     allowed = " ".join(f"&{pattern}" for pattern in patterns)
-    more = "-randomkey" if start else _WITH_ALL_KEYS
+    more = " ".join(("-randomkey", *PREFIX_LIMITS)) if start else _WITH_ALL_KEYS
     selector = f"(&{start}* +psubscribe)" if is_narrowed(f"{start}*", patterns) else ""
     words = ("resetchannels", f"~{start}*", allowed, _COMMANDS, more, selector)
     return {c.REDIS: " ".join(word for word in words if word), c.SENTINEL: SENTINEL_CLIENT_RULES}

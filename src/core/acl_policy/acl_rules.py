@@ -49,8 +49,12 @@ _PARENTHESIS_IN_PATTERN = re.compile(r"[~&]\S*(\(|\)\S)")
 not as the start or end of a selector."""
 _DATABASES = re.compile(r"db[+-]?=.*|resetdbs")
 
-_CONNECTION_COMMANDS = ("+@connection", "+info", "+role")
-"""Commands that client libraries send implicitly."""
+_CONNECTION_COMMANDS = (
+    *("+auth", "+hello", "+quit", "+reset", "+ping", "+echo", "+select", "+readonly"),
+    *("+readwrite", "+info", "+role", "+command", "+client|id", "+client|info"),
+    *("+client|getname", "+client|setname", "+client|setinfo", "+client|capa"),
+)
+"""What client libraries send to set up and check a connection. None of it shows keys."""
 _HARMLESS = {
     "info": "@all @slow @dangerous",
     "role": "@all @admin @fast @dangerous",
@@ -62,17 +66,25 @@ categories."""
 _READ_ANY_KEY = {
     "keys": "@all @keyspace @read @slow @dangerous",
     "randomkey": "@all @keyspace @read @slow",
-    "client|list": "@all @admin @slow @dangerous @connection client",
+    "client|list": "@all @admin @slow @dangerous @connection",
 }
 """Commands that ignore ACL key patterns. A user needs read access to all keys to get them."""
 _WRITE_ANY_KEY = {"flushdb": "@all @keyspace @write @slow @dangerous"}
-_LATENCY_QUERIES = tuple(
-    f"latency|{name}" for name in ("doctor", "graph", "histogram", "history", "latest")
-)
-_SLOWLOG_QUERIES = ("slowlog|get", "slowlog|len")
+_FUNCTIONS = {
+    "function|delete": "@all @write @slow @scripting",
+    "function|list": "@all @slow @scripting",
+    "function|load": "@all @write @slow @scripting",
+}
+"""All users share the functions, so a category grants these only together with all keys."""
+_CHANNEL_LISTS = {rule[1:]: "@all @pubsub @slow" for rule in acl.PREFIX_LIMITS}
+_QUERY_CATEGORIES = "@all @admin @slow @dangerous"
+_LATENCY_QUERIES = {
+    f"latency|{name}": _QUERY_CATEGORIES
+    for name in ("doctor", "graph", "histogram", "history", "latest")
+}
+_SLOWLOG_QUERIES = dict.fromkeys(("slowlog|get", "slowlog|len"), _QUERY_CATEGORIES)
 """These show the commands of other clients, so a user needs read access to all keys. Redis leaves
 passwords out of them."""
-_QUERY_CATEGORIES = ("@all", "@admin", "@slow", "@dangerous")
 _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 
 
@@ -195,13 +207,14 @@ def unknown_rule_error(known: Collection[str], rules: str) -> str:
     return messages.WHY_UNKNOWN_COMMAND.format(rule=unknown) if unknown else ""
 
 
-def effective_rules(rules: str) -> dict[str, str]:
+def effective_rules(rules: str, more_limits: Sequence[str] = ()) -> dict[str, str]:
     """Return the effective Redis and Sentinel permissions for rules from ``parse``."""
     root, *selectors = parts = groups(rules)
-    # @connection allows every SELECT, which would defeat rules such as +select|1.
+    # +select allows every database, which would defeat rules such as +select|1.
     names_databases = any(word.startswith("+select|") for words in parts for word in words)
-    always = (*_CONNECTION_COMMANDS, "-select") if names_databases else _CONNECTION_COMMANDS
-    limited = [_limited(root, always), *(_limited(words, ()) for words in selectors)]
+    always = [rule for rule in _CONNECTION_COMMANDS if rule != "+select" or not names_databases]
+    limits = (*acl.LIMITS, "-randomkey", *more_limits)
+    limited = [_limited(root, always, limits), *(_limited(each, (), limits) for each in selectors)]
     patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
     if patterns:
         # Redis allows PSUBSCRIBE only if the exact pattern appears in the ACL. The charm has
@@ -222,7 +235,7 @@ def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
     return [word for word in words if acl.is_narrowed(word, [*_channels([word])])]
 
 
-def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
+def _limited(words: Sequence[str], always: Sequence[str], limits: Sequence[str]) -> list[str]:
     # Redis rejects further key patterns after ~*.
     keys = ["~*"] if has_all_keys(words) else [w for w in words if w.startswith(("~", "%"))]
     chosen: list[str] = []
@@ -231,24 +244,31 @@ def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
             chosen = []
         elif word.startswith(("+", "-")):
             chosen.append(word)
-    # Work out which commands the user asked for. Leave out the categories that the charm adds to
-    # every user: +@connection would otherwise grant restricted commands such as CLIENT LIST.
-    asked = [*(word for word in always if "@" not in word), *chosen]
-    exceptions = _exceptions(words).items()
-    kept = [f"+{name}" for name, by in exceptions if allows(asked, {name, *by.split()})]
+    asked = [*always, *chosen]
+    kept = [
+        f"+{name}"
+        for name, categories in (_exceptions(words) | _named_exceptions(words)).items()
+        if allows(asked, {*_names_of(name), *categories.split()})
+    ]
     patterns = dict.fromkeys([*keys, *_channels(words)])
-    limits = (*acl.LIMITS, "-randomkey")
-    kept += _queries(words)
-    return ["resetchannels", *patterns, NOTHING, *always, *chosen, *limits, *kept]
+    return ["resetchannels", *patterns, NOTHING, *asked, *limits, *kept]
 
 
-def _queries(words: Sequence[str]) -> Iterator[str]:
-    """Yield the rules for the monitoring commands that a user names. No category grants them."""
-    for name in (*_LATENCY_QUERIES, *(_SLOWLOG_QUERIES if reads_all_keys(words) else ())):
-        names = (name, name.partition("|")[0])
-        is_named = any(f"+{each}" in words for each in names)
-        if is_named and allows(words, (*names, *_QUERY_CATEGORIES)):
-            yield f"+{name}"
+def _named_exceptions(words: Collection[str]) -> dict[str, str]:
+    """Return the restricted commands that a user may have because its rules name them."""
+    found = _LATENCY_QUERIES | _FUNCTIONS | _CHANNEL_LISTS
+    if reads_all_keys(words):
+        found |= _SLOWLOG_QUERIES
+    return {
+        name: categories
+        for name, categories in found.items()
+        if any(f"+{each}" in words for each in _names_of(name))
+    }
+
+
+def _names_of(command: str) -> tuple[str, str]:
+    """Return the names by which a rule can refer to a command: its own, and its parent's."""
+    return command, command.partition("|")[0]
 
 
 def _channels(words: Sequence[str]) -> Iterator[str]:
@@ -265,7 +285,7 @@ def _exceptions(words: Collection[str]) -> dict[str, str]:
     if reads_all_keys(words):
         found |= _READ_ANY_KEY
     if has_all_keys(words):
-        found |= _WRITE_ANY_KEY
+        found |= _WRITE_ANY_KEY | _FUNCTIONS
     return found
 
 
@@ -282,8 +302,9 @@ def request_user(name: str, resource: str, rules: str, version: int) -> acl.User
     """Build the ACL user for a client's request. Empty ``rules`` select the default rules."""
     if not rules:
         return acl.User(name, "an application", acl.rules(resource), version=version)
+    rights = effective_rules(rules, acl.PREFIX_LIMITS if acl.prefix(resource) else ())
     chosen = acl.CustomRules(resource, rules)
-    return acl.User(name, "an application", effective_rules(rules), version=version, chosen=chosen)
+    return acl.User(name, "an application", rights, version=version, chosen=chosen)
 
 
 def custom_user(

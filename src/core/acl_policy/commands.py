@@ -47,6 +47,7 @@ _MONITORING_COMMANDS = """
     cluster latency latency|doctor latency|graph latency|histogram latency|history latency|latest
     slowlog slowlog|get slowlog|len
 """
+_FUNCTION_COMMANDS = "function function|delete function|list function|load"
 _ADMIN_COMMANDS = """
     acl acl|deluser acl|dryrun acl|getuser acl|list acl|load acl|log acl|save acl|setuser acl|users
     bgrewriteaof bgsave client|kill client|no-evict client|pause client|unblock client|unpause
@@ -54,16 +55,18 @@ _ADMIN_COMMANDS = """
     cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslots cluster|forget
     cluster|meet cluster|replicas cluster|replicate cluster|reset cluster|saveconfig
     cluster|set-config-epoch cluster|setslot cluster|slaves config config|get config|resetstat
-    config|rewrite config|set debug failover flushall function function|delete function|dump
-    function|flush function|help function|kill function|list function|load function|restore
-    function|stats lastsave latency|reset migrate module module|list module|load module|loadex
-    module|unload monitor pfdebug pfselftest psync replconf replicaof restore restore-asking save
-    script|debug script|flush script|kill shutdown slaveof slowlog|reset swapdb sync
+    config|rewrite config|set debug failover flushall function|dump function|flush function|help
+    function|kill function|restore function|stats lastsave latency|reset migrate module module|list
+    module|load module|loadex module|unload monitor pfdebug pfselftest psync replconf replicaof
+    restore restore-asking save script|debug script|flush script|kill shutdown slaveof
+    slowlog|reset swapdb sync
 """
 
 RESERVED = frozenset(_ADMIN_COMMANDS.split())
 """Administrator-only commands: they affect users, settings, replication or shared state."""
-PORTABLE = frozenset(f"{_CATEGORIES} {_CLIENT_COMMANDS} {_MONITORING_COMMANDS}".split()) | RESERVED
+PORTABLE = RESERVED | frozenset(
+    f"{_CATEGORIES} {_CLIENT_COMMANDS} {_MONITORING_COMMANDS} {_FUNCTION_COMMANDS}".split()
+)
 """The commands and categories that every supported server has."""
 ONE_DATABASE = "select|N"
 """Placeholder for rules such as ``select|0``, which Redis has deprecated and may remove."""

@@ -46,12 +46,18 @@ def fitted(rule: AclRule, server: Server) -> AclRule:
     return replace(rule, rights=text, digests=rule.digests and (*rule.digests, acl.FITTED))
 
 
+def depends_on_server(credentials: Credentials, has_modules: bool) -> bool:
+    """Whether the ACL file is complete only if the server's commands are known."""
+    rules = credentials.acl(c.REDIS)
+    return rules != credentials.acl_file() or (has_modules and any(map(is_client_rule, rules)))
+
+
 def acl_file(credentials: Credentials, has_modules: bool, server: Server | None) -> list[AclRule]:
     """Return the users for the ACL file. ``server`` describes the Redis to start, if known."""
-    if not has_modules:
-        return list(credentials.acl_file())
     if server:
         return [fitted(rule, server) for rule in credentials.acl(c.REDIS)]
+    if not has_modules:
+        return list(credentials.acl_file())
     return [_locked(rule) if is_client_rule(rule) else rule for rule in credentials.acl_file()]
 
 

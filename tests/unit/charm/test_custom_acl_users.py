@@ -114,7 +114,7 @@ def test_changed_request_updates_acl_and_keeps_password(juju: Juju, nodes: FakeU
     assert send_request(juju).app_status == testing.ActiveStatus(WITHOUT_SERVICE)
     assert redis_rules(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
     given = {each.label: content(each) for each in juju.client_secrets}
-    read_only = {acl_rules.effective_rules("+@read ~shop:* &shop:*")[c.REDIS]}
+    read_only = {acl_rules.effective_rules("+@read ~shop:* &shop:*", acl.PREFIX_LIMITS)[c.REDIS]}
     send_request(juju, ["+@read", "~*"])
     assert redis_rules(nodes, USER) == read_only
     after = send_request(juju, ["+@all", "+gett"])

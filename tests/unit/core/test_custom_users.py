@@ -60,7 +60,7 @@ def test_equivalent_spellings_give_same_users(clean: str, typed: str):
             (rule, messages.WHY_ADMIN_COMMAND.format(rule=rule))
             for rule in (
                 *("+acl", "+acl|setuser", "+config|get", "+replicaof", "+psync", "+module"),
-                *("+function|load", "+@admin", "+@dangerous"),
+                *("+function|flush", "+@admin", "+@dangerous"),
                 *("+slowlog|reset", "+latency|reset", "+cluster|reset"),
             )
         ),
