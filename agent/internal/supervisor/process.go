@@ -31,10 +31,11 @@ type process struct {
 }
 
 // launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent. The server's output
-// goes to stdout and to the optional readLog callback.
+// goes to the optional readLog callback, and without clients' data to stdout.
 func launch(cluster *config.Cluster, readLog func(output string), conf string, options ...string) (*process, error) {
 	child := &process{started: time.Now(), exited: make(chan struct{})}
 	child.last.read = readLog
+	child.last.filter.HasScripts = slices.Contains(options, "--sentinel")
 	child.command = exec.Command(cluster.Server, append([]string{conf}, options...)...)
 	child.command.Stdout = &child.last
 	child.command.Stderr = &child.last
@@ -119,13 +120,11 @@ func (p *process) wasReadingVolume() bool {
 	return !p.skipsVolume && !p.last.hasStarted
 }
 
-// lastLogLine returns the server's last line of output, without the PID and timestamp.
+// lastLogLine returns the server's last message, without the PID and timestamp.
 func (p *process) lastLogLine() string {
-	lines := slices.DeleteFunc(p.lines(), func(line string) bool { return strings.TrimSpace(line) == "" })
-	if len(lines) == 0 {
-		return ""
-	}
-	return rdb.LogText(lines[len(lines)-1])
+	p.last.lock.Lock()
+	defer p.last.lock.Unlock()
+	return p.last.filter.LastMessage()
 }
 
 // lastLines forwards the server's output to stdout and keeps its tail.
@@ -135,6 +134,7 @@ type lastLines struct {
 	read func(output string) // optional callback for each chunk of output
 	sink io.Writer           // if set, output goes only to this writer
 
+	filter     rdb.LogFilter
 	hasStarted bool // the server has logged the end of its startup
 }
 
@@ -160,5 +160,6 @@ func (l *lastLines) Write(text []byte) (int, error) {
 	if l.read != nil {
 		l.read(string(text))
 	}
-	return os.Stdout.Write(text)
+	_, err := os.Stdout.WriteString(l.filter.Pass(text))
+	return len(text), err
 }

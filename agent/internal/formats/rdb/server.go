@@ -18,9 +18,6 @@ var (
 	version = regexp.MustCompile(`^(\w+) .*?v=(\S+)`)
 	// Captures the offset and message of a redis-check-rdb error, without the source code location that precedes some messages.
 	checkerError = regexp.MustCompile(`--- RDB ERROR DETECTED ---\n\[offset (\d+)\] (?:Internal error in RDB reading .*? -> )?(.*)`)
-	// Matches the log line for a failed replicated command. The arguments are user data, so they are not captured.
-	failedCommand = regexp.MustCompile(`sending an error to its \w+: '-?(.*?)(?:, with args beginning .*)?' after processing the command '(.*?)'`)
-	logPrefix     = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
 )
 
 // Version returns the server's name and version, such as "Redis 7.0.15".
@@ -88,21 +85,8 @@ func (s Server) CheckReadable(origin Origin) error {
 // CheckerCause extracts the error message from the output of redis-check-rdb. It falls back to the last line and the exit status.
 func CheckerCause(output string, exit error) string {
 	if found := checkerError.FindStringSubmatch(output); found != nil {
-		return fmt.Sprintf("%s, at byte %s", strings.TrimSpace(found[2]), found[1])
+		return fmt.Sprintf("%s, at byte %s", strings.TrimSpace(redact(found[2])), found[1])
 	}
 	lines := strings.Split(strings.TrimSpace(output), "\n")
-	return strings.TrimSpace(fmt.Sprintf("%s (the checker exited with %v)", lines[len(lines)-1], exit))
-}
-
-// LogText returns a line of the server's log without the PID and timestamp.
-func LogText(line string) string { return logPrefix.ReplaceAllString(line, "") }
-
-// FailedCommand extracts the command name and error from a log line about a failed replicated command. It returns "" for other
-// lines.
-func FailedCommand(line string) string {
-	found := failedCommand.FindStringSubmatch(line)
-	if found == nil {
-		return ""
-	}
-	return strings.TrimPrefix(found[2]+": "+found[1], "<unknown>: ")
+	return strings.TrimSpace(fmt.Sprintf("%s (the checker exited with %v)", redact(lines[len(lines)-1]), exit))
 }

@@ -49,6 +49,10 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 		return false
 	}
 	reason, path := rdb.LogText(lines[first]), rejectedFile(strings.Join(lines[first:], "\n"))
+	if !rdb.IsLogMessage(lines[first]) {
+		// The line continues a message, and may begin with bytes of the damaged file.
+		reason = rdb.LogText(lines[first][loadError.FindStringIndex(lines[first])[0]:])
+	}
 	total, bytes := cmp.Or(AOFSize(), files.Size(path)), int64(0)
 	// Locate the damage only in the last incremental AOF file, because no other file can be repaired by truncation.
 	if path == aofPart(incrementalPart) {

@@ -35,8 +35,8 @@ func findCause(output io.Reader) string {
 			warning, unformatted = "", ""
 		} else if strings.Contains(line, " # ") && !routine.MatchString(line) {
 			warning = cmp.Or(warning, rdb.LogText(line))
-		} else if rdb.LogText(line) == line {
-			unformatted = cmp.Or(strings.TrimSpace(line), unformatted)
+		} else if !rdb.IsLogMessage(line) {
+			unformatted = cmp.Or(strings.TrimSpace(rdb.LogText(line)), unformatted)
 		}
 	}
 	_, _ = io.Copy(io.Discard, output) // Drain the pipe after an overlong line, or the server would block.
