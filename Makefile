@@ -244,7 +244,7 @@ bench-quorum: $(setup_done) ## Failover time and throughput with and without fai
 bench-idle: $(setup_done) ## CPU time, memory and connections of three idle units (BESIDE, ARGS=--production)
 	@$(PYTHON_M) trials.bench.idle $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
-bench-stalls: $(setup_done) ## How long slow commands block Redis, and the down-after that they need (ARGS)
+bench-stalls: $(setup_done) ## How long forks and slow commands block Redis (ARGS)
 	@$(PYTHON_M) trials.bench.stalls $(ARGS)
 
 bench-clients: $(setup_done) ## How soon related applications connect and reconnect

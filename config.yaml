@@ -3,9 +3,10 @@ options:
     type: int
     default: 2000
     description: |
-      Milliseconds without a reply after which a Sentinel considers the primary down
-      (down-after-milliseconds), from 1000 to 60000. A failover completes about a second later. Raise
-      it if slow commands or a busy node block Redis for longer, since that looks like a failure.
+      Milliseconds without a reply after which a Sentinel considers a dead or unreachable primary
+      down (down-after-milliseconds), from 1000 to 60000. A failover completes about a second later.
+      Raise it on an unreliable network. A primary that is only busy, as with a slow command, keeps
+      its role for 15 s, or for this time if that is longer.
   failover-quorum:
     type: boolean
     default: false
@@ -27,7 +28,7 @@ options:
     default: ""
     description: |
       The CPU that Kubernetes reserves for each unit's Redis, from 10m to 256, such as 1, 0.5 or
-      500m. Without it, a busy neighbour on the node can cause a failover. It is a request, not a
+      500m. Without it, a busy neighbour on the node can delay every client. It is a request, not a
       limit, so Redis may use more. Sentinel gets up to 100m besides. A change replaces the pods one
       at a time, together with a change of memory. A request that no node has free is refused. Needs
       juju trust, and cannot be combined with the cpu-power constraint. If empty, the charm requests

@@ -142,7 +142,8 @@ one Juju event."""
 WAKE_SOCKET_PREFIX = "redis-k8s/wake/"
 """With a container's name, the abstract Unix socket of its HELPERS_SERVICE."""
 
-REPL_TIMEOUT_S = 10
+REPL_TIMEOUT_S = 20
+"""Five seconds more than a busy primary keeps its role, unless ``down-after`` is longer."""
 MAX_LAG_SETTING = "min-replicas-max-lag"
 PING_SETTING = "repl-ping-replica-period"
 PING_S = "1"

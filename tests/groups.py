@@ -13,7 +13,7 @@ _PATHS = {
     "standby": r"standby|migration",
     "backups": r"backup|pitr|restore|archiver",
     "upgrades": r"refresh|rollback|versions|image|charmhub|maintenance|drains|stranded|test_base",
-    "failover": r"failover|test_failures|quorum|fault|mixed|agent|scal|dns"
+    "failover": r"failover|test_failures|stalls|quorum|fault|mixed|agent|scal|dns"
     r"|volume|aof|power|copy|copies|foreign",
     "operations": r"",
 }

@@ -270,7 +270,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "maxLag": max_lag_s(state),
         "pauseMS": pause_ms(state),
         "pauseAfter": state.config.pause_after,
-        "replTimeout": c.REPL_TIMEOUT_S,
+        "downAfterMS": state.config.down_after_ms,
         "sentinel": _files_of(tls_rollout.sentinel_tls(state) or PLAIN),
         "external": to_builtins(external_access.services(state)),
         "metrics": _without_none(exporter),

@@ -13,10 +13,8 @@ import redis
 
 import constants as c
 from constants import ELIGIBLE, SENTINEL_PERIODS_MS
-from core.parsers.options import Config
-from core.state import ClusterState
 from core.values.access import Access
-from decisions.settings.redis_config import sentinel_options
+from decisions.settings.redis_config import SENTINEL_OPTIONS
 from errors import RefusedError
 from sentinel import Sentinel
 from tests.fakes.clients import FakeWriter
@@ -67,8 +65,7 @@ class Cluster(CommandHandler):
         if node.primary is None:
             node.watch(primary, quorum, self.now)
             # Start with the options that the charm would set.
-            state = ClusterState(self.app, host, config=Config(self.down_after_ms))
-            wanted = sentinel_options(state)
+            wanted = {**SENTINEL_OPTIONS, "down-after-milliseconds": str(self.down_after_ms)}
             node.options = {name: wanted[name] for name in node.options}
             node.info_at = -99.0
         node.periods_ms.update(SENTINEL_PERIODS_MS)

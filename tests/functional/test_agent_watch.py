@@ -6,14 +6,9 @@
 from __future__ import annotations
 
 import contextlib
-import os
-import signal
 import threading
-import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-import redis
 
 import constants as c
 from tests.functional.helpers.pod_agent import (
@@ -32,7 +27,6 @@ from tests.functional.helpers.pod_agent import (
 )
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
-    REPLY_TIMEOUT_S,
     TIMEOUT_S,
     Node,
     RealCluster,
@@ -291,60 +285,6 @@ def test_fenced_stale_primary_is_demoted_by_its_agent(real_cluster: RealCluster)
         both.execute()
     wait_for_log(second, f"this Redis replicates from it primary={node.host}")
     wait_until(lambda: write_guard(second) == 1, "the write guard is restored")
-
-
-@pytest.mark.extended
-@pytest.mark.real_timing
-def test_primary_that_is_replaced_during_script_is_killed(real_cluster: RealCluster):
-    """A busy Redis cannot be demoted, and would acknowledge writes once the script ends."""
-    old = real_cluster.primary_node
-    # The agent waits this long for the crash report, which names the command.
-    old.apply(replyTimeout=REPLY_TIMEOUT_S)
-    client = old.client(timeout_s=TIMEOUT_S)
-    client.config_set("busy-reply-threshold", 500)
-    with pytest.raises(redis.ConnectionError):
-        client.eval("redis.call('set', 'in the script', 1) while true do end", 0)
-    wait_for_log(old, "this Redis is stalled, and is killed")
-    assert 'cause="a command" command=eval user=' in old.log("redis")
-    assert "while true" not in old.log("redis")
-    wait_for_link(old)
-    assert "in the script" not in real_cluster.keys(old.host)
-
-
-@pytest.mark.long
-@pytest.mark.real_timing
-def test_script_that_ends_just_before_kill_is_logged(real_cluster: RealCluster):
-    """The agent is frozen while it awaits a reply, and resumes after the script has ended."""
-    old = real_cluster.primary_node
-    # Long enough for a second election, in case the Sentinels split their votes.
-    script = "local t = redis.call('time')[1] repeat until redis.call('time')[1] - t > 15"
-    agent = old.agent_pid
-    with old.client(timeout_s=TIMEOUT_S) as client, ThreadPoolExecutor(1) as pool:
-        client.config_set("busy-reply-threshold", 60_000)
-        running = pool.submit(client.eval, script, 0)
-        time.sleep(1.5)
-        os.kill(agent, signal.SIGSTOP)
-        try:
-            running.result()
-            # Let Redis finish its AOF write, or the agent would log the disk as the cause.
-            client.ping()
-        finally:
-            client.connection_pool.disconnect()
-            os.kill(agent, signal.SIGCONT)
-    wait_for_log(old, "command=eval")
-    wait_for_link(old)
-    print(*(line for line in old.log("redis").splitlines() if "command=eval" in line))
-
-
-@pytest.mark.real_timing
-def test_stalled_primary_acknowledges_no_write_once_it_is_replaced(real_cluster: RealCluster):
-    old = real_cluster.primary_node
-    client = old.client(timeout_s=TIMEOUT_S)
-    client.ping()
-    old.freeze("redis")
-    with pytest.raises(redis.ConnectionError):
-        client.set("queued", 1)
-    wait_for_link(old)
 
 
 @pytest.mark.extended

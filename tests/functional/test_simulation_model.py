@@ -281,3 +281,19 @@ def test_sentinel_ignores_priority_of_undemoted_primary(start: Start):
     sentinel.wait_for_view(new, "config-epoch", 1)
     wait_until(lambda: sentinel.do("SENTINEL FAILOVER m"), "the request is accepted")
     sentinel.wait_for_view(old, "config-epoch", 2)
+
+
+def test_stalled_primary_accepts_connections_and_then_queued_writes(start: Start):
+    """[accept], [queue]."""
+    primary, replica = start_replicated(start, 2)
+    primary.do("CONFIG SET min-replicas-to-write 1 min-replicas-max-lag 1")
+    with socket.create_connection((HOST, primary.port), timeout=10) as client:
+        client.sendall(b"PING\r\n")
+        assert client.recv(100) == b"+PONG\r\n"
+        replica.process.send_signal(signal.SIGSTOP)
+        client.sendall(b"EVAL \"local t = redis.call('TIME')[1] ")
+        client.sendall(b"repeat until redis.call('TIME')[1] - t > 3\" 0\r\nSET key 2\r\n")
+        socket.create_connection((HOST, primary.port), timeout=1).close()
+        with client.makefile("rb") as replies:
+            assert [replies.readline(), replies.readline()] == [b"$-1\r\n", b"+OK\r\n"]
+    primary.wait_for("min_slaves_good_slaves", 0)

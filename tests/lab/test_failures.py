@@ -288,11 +288,11 @@ def test_dns_outage_does_not_prevent_failover(trio: Cluster):
             trio.tick(unit)
         assert trio.not_active(3) == []
         assert trio.not_served() == []
-        trio.model.freeze(old, "redis", wire.SERVER)
+        trio.model.freeze(old, "redis")
         until_failover_is_recorded(trio, old)
     finally:
         trio.model.settings({"dns_mode": "ok"})
-    trio.model.thaw(old, "redis", wire.SERVER)
+    trio.model.thaw(old, "redis")
 
 
 @pytest.mark.long
@@ -327,7 +327,7 @@ def test_replica_abandons_stale_primary_address(trio: Cluster):
     trio.until(
         lambda: (
             []
-            if trio.ask(unit, "redis", "CONFIG GET repl-timeout") == ["repl-timeout", "10"]
+            if trio.ask(unit, "redis", "CONFIG GET repl-timeout") == ["repl-timeout", "20"]
             else ["repl-timeout stays low"]
         )
     )

@@ -20,6 +20,8 @@ EVICTION_NOISE = 1.1
 """A full cache evicts a key for each new one, so two runs differ only by the gaps in its pages."""
 PAUSE_EDGE_S = 1.0
 """How long a pause lasts after the first reply of the new server, while the others reconnect."""
+AFTER_STALL_S = 1.5
+"""How long the write guard may refuse writes after a stall, until the replicas acknowledge."""
 
 
 @dataclass(frozen=True)
@@ -40,12 +42,17 @@ class Impact:
     handovers: int
 
 
-def measure(samples: Sequence[Sample]) -> Impact:
+def measure(samples: Sequence[Sample], has_stall: bool = False) -> Impact:
+    """With ``has_stall``, the longest wait is a slow command's, and is left out like a pause."""
     pauses = [
         _pause(samples, new.at_s)
         for old, new in itertools.pairwise(samples)
         if new.server != old.server
     ]
+    handovers = len(pauses)
+    if has_stall:
+        end = max(samples, key=lambda each: each.longest_s)
+        pauses.append((end.at_s - end.length_s - end.longest_s, end.at_s + AFTER_STALL_S))
     usual = [e for e in samples if not any(start <= e.at_s <= end for start, end in pauses)]
     evictions = sum(each.evictions for each in samples)
     return Impact(
@@ -54,7 +61,7 @@ def measure(samples: Sequence[Sample]) -> Impact:
         eviction_rate=evictions / max(1, sum(each.done for each in samples)),
         throughput=_worst_throughput(usual),
         longest_s=max(each.longest_s for each in samples),
-        handovers=len(pauses),
+        handovers=handovers,
     )
 
 

@@ -25,6 +25,7 @@ from trials.bench import impact, runner
 from trials.bench.impact import Impact
 from trials.bench.large_cluster import LargeCluster
 from trials.bench.runner import Report, Reports
+from trials.chaos import freezes
 from trials.chaos.mixed.checks import crashes
 from trials.clients import wire
 from trials.clients.load import LoadProcess
@@ -58,7 +59,9 @@ class Workload:
 WORKLOADS = {
     "sessions": Workload("stalled-reader replace switchover memory", "allkeys-lru", 512, 80_000),
     "cache": Workload("none backup rewrite replace switchover", "allkeys-lru", 256, 160_000),
-    "queue": Workload("stalled-reader backup rewrite switchover", "noeviction", 512, 80_000),
+    "queue": Workload(
+        "stalled-reader slow-command backup rewrite switchover", "noeviction", 512, 80_000
+    ),
     "unwaiting": Workload("backup rewrite replace switchover memory", "noeviction", 256, 120_000),
     "pubsub": Workload("none replace switchover", "noeviction", 256, 40_000),
     "retrying": Workload("restart", "noeviction", 1024, 2_000_000, value_bytes=100, units=1),
@@ -99,6 +102,9 @@ class Deployment(LargeCluster):
         unit = self.replicas()[-1]
         with self.replacing(unit):
             self.model.kill_pod(unit, graceful=True)
+
+    def run_slow_command(self) -> None:
+        self.ask(self.the_primary(), "redis", freezes.slow_script(freezes.FREEZE_S))
 
     def add_memory(self) -> None:
         with self.replacing(*self.alive()):
@@ -146,11 +152,13 @@ class Operation:
     run: Callable[[Deployment, LoadProcess], object]
     may_pause: bool = False
     keeps_copy: bool = False
+    stalls: bool = False
 
 
 OPERATIONS = {
     "none": Operation(lambda *_: None),
     "stalled-reader": Operation(lambda _, load: load.stall_a_reader()),
+    "slow-command": Operation(lambda app, _: app.run_slow_command(), stalls=True),
     "backup": Operation(lambda app, _: app.back_up()),
     "rewrite": Operation(lambda app, _: app.rewrite(), keeps_copy=True),
     "replace": Operation(lambda app, _: app.replace(), keeps_copy=True),
@@ -175,12 +183,12 @@ def loaded(
         load.stop()
 
 
-def observe(load: LoadProcess, operate: Callable[[], object]) -> Impact:
+def observe(load: LoadProcess, operate: Callable[[], object], stalls: bool = False) -> Impact:
     began_s = time.monotonic()
     time.sleep(POLL_S)
     operate()
     time.sleep(max(AFTER_S, began_s + LEAST_S - time.monotonic()))
-    return impact.measure(load.samples(began_s))
+    return impact.measure(load.samples(began_s), stalls)
 
 
 def measure_bare(name: str, restarts: bool, log: Path) -> Impact:
@@ -234,7 +242,7 @@ def run_operation(
             failures.append(str(e))
         app.until_recovered()
 
-    found = observe(load, operate)
+    found = observe(load, operate, operation.stalls)
     is_slowed = operation.keeps_copy and any(n > slowed[u] for u, n in app.slowed_forks().items())
     failures += impact.violations(found, reference, operation.may_pause, is_slowed)
     return found, failures + [each for each in crashes(app) if each not in crashed], is_slowed

@@ -54,8 +54,8 @@ ROLL_BYTES = 2_000
 """Value size for ``slow-refresh``, large enough that a starting replica skips loading its AOF."""
 ROLL_LOAD_S = 8.0
 """Duration of a full sync in the ``slow-refresh`` fault."""
-FREEZE_S = 12.0
-"""Duration of a freeze; long enough for Sentinel to fail over."""
+FREEZE_S = 22.0
+"""Duration of a freeze; longer than a busy primary keeps its role."""
 PRIMARY_EXIT = re.compile(r"^(\S+) \[redis\] \d+:M .* is now ready to exit", re.MULTILINE)
 RUNS = 10
 VOLUME_MB = 1024

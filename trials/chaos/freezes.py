@@ -16,18 +16,24 @@ from trials.logs import LogMarks
 CONTENTION_S = 60.0
 LOOPS_PER_CPU = 4
 """Busy-looping processes per CPU in the ``contention`` fault."""
-FREEZE_S = 2.0
-"""Duration of an ordinary latency spike, as measured by `make bench-stalls`."""
+FREEZE_S = 3.5
+"""Longer than the default ``down-after``, and shorter than Redis needs to answer ``BUSY``."""
 FAILOVER_DELAY_S = 1.5
 """Time after a fault within which any resulting failover starts."""
 NEEDLESS_FAILOVER = "Sentinel failed over from a healthy primary"
-# Newer Redis versions freeze TIME during a script, so the loop also has an iteration limit.
-_SCRIPT = (
+# Newer Redis versions freeze TIME during a script, so the loop then counts its iterations.
+_WAIT = (
     "local function now() local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000 end "
-    "local ends, looks = now() + ARGV[1], 0 "
-    "repeat looks = looks + 1 until now() >= ends or looks >= ARGV[1] * 700 "
-    "return redis.call('SET', KEYS[1], 'done')"
+    "local began, looks = now(), 0 repeat looks = looks + 1 "
+    "until now() >= began + ARGV[1] or looks >= ARGV[1] * 700 and now() == began"
 )
+
+
+def slow_script(seconds: float, key: str = "") -> str:
+    """Return a redis-cli line that blocks Redis, and then sets ``key``, if any, to "done"."""
+    if key:
+        return f"EVAL \"{_WAIT} return redis.call('SET', KEYS[1], 'done')\" 1 {key} {seconds:g}e3"
+    return f'EVAL "{_WAIT}" 0 {seconds:g}e3'
 
 
 @contextmanager
@@ -49,9 +55,7 @@ def long_command(injector: Injector, seconds: float = FREEZE_S) -> None:
     injector.log(f"a script of {seconds:g} s on {unit}")
     with expect_no_failover(injector):
         begun_s = time.monotonic()
-        reply = injector.cluster.ask(
-            unit, "redis", f'EVAL "{_SCRIPT}" 1 {key} {seconds * 1000:.0f}'
-        )
+        reply = injector.cluster.ask(unit, "redis", slow_script(seconds, key))
         injector.log(f"reply {' '.join(reply)} after {time.monotonic() - begun_s:.1f} s")
     if injector.cluster.ask(injector.primary(), "redis", f"GET {key}") != ["done"]:
         injector.failures.append("the script's acknowledged write was lost")

@@ -31,10 +31,10 @@ type Cluster struct {
 	CAFile          string // path of the CA bundle
 	ClientCert      string // path of the client certificate and its key; empty if none is presented
 	PlainPort       int    // the port without TLS beside a TLS port, or 0
-	ReplTimeout     int    // in seconds
 	SentinelUser    string // user that Sentinel authenticates as on Redis
 	PeersUser       string // user that Sentinel authenticates as on other Sentinels
 	MinReplicas     int    // replicas that must be in sync for the primary to accept writes
+	DownAfterMS     int    // the option down-after
 	MaxLag          int    // min-replicas-max-lag, in seconds
 	PauseMS         int    // how long writes may be paused before Sentinel reports the primary as down
 	Persistence     Persistence
@@ -135,6 +135,9 @@ type Limits struct {
 	CatchUpTimeout   time.Duration // time allowed for a handover target to catch up
 	LockTTL          time.Duration // maximum age of a handover lock
 
+	// MinStall is how long a busy primary keeps its role, unless down-after is longer.
+	MinStall time.Duration
+
 	// ConnectionTTL is how long a connection is reused. A server that accepts no new clients is noticed within this time.
 	ConnectionTTL time.Duration
 
@@ -170,6 +173,7 @@ var DefaultLimits = Limits{
 	SyncTimeout:         time.Second,
 	CatchUpTimeout:      500 * time.Millisecond,
 	LockTTL:             30 * time.Second,
+	MinStall:            15 * time.Second,
 	ConnectionTTL:       30 * time.Second,
 	ShutdownWait:        17 * time.Second,
 	PrimaryShutdownWait: 15 * time.Second,

@@ -37,15 +37,6 @@ func (c *Cluster) IsStandbyIn(epoch StandbyEpoch) bool {
 	return epoch.IsReadOnly() && c.Source != nil && c.Source.StandbyEpoch == epoch
 }
 
-// ReplTimeoutIn returns the repl-timeout for the given epoch, in seconds.
-func (c *Cluster) ReplTimeoutIn(epoch StandbyEpoch) int {
-	if epoch.IsReadOnly() {
-		// Use Redis's default timeout, because a standby relies on its source's PINGs, which by default come only every 10 s.
-		return 60
-	}
-	return c.ReplTimeout
-}
-
 // StandbyEpochSettings returns the Redis settings for a standby epoch, as name-value pairs. A read-only epoch includes a
 // min-replicas-to-write value that blocks all writes. A writable epoch omits that setting, because the primary's agent decides
 // when to unblock writes.

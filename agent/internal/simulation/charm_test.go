@@ -19,7 +19,7 @@ func (u *unit) configFor(planned, leaving []string) *config.Cluster {
 	c := &config.Cluster{
 		Host: u.host, Peers: planned, Leaving: leaving, MaxLag: maxLag,
 		App: "u", Local: localHost, RedisPort: redisPort, SentinelPort: sentinelPort, User: charmUser, SystemUsers: []string{charmUser},
-		PauseMS: int(downAfter/ms) - 500, Limits: config.DefaultLimits,
+		DownAfterMS: int(downAfter / ms), PauseMS: int(downAfter/ms) - 500, Limits: config.DefaultLimits,
 	}
 	if n := len(planned); n >= 3 {
 		c.MinReplicas = n - (n/2 + 1)

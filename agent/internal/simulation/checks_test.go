@@ -35,16 +35,17 @@ type ledger struct {
 
 // history is what the checks have seen of one Redis process.
 type history struct {
-	lastWrite   *write
-	predecessor *unit
-	lastUser    any  // of failover-quorum
-	wasHeld     bool // a handover has promoted it
-	isTarget    bool // and it has not had a replica yet
-	isAppointed bool // the charm or an election has made it eligible
+	lastWrite    *write
+	predecessor  *unit
+	lastUser     any  // of failover-quorum
+	wasHeld      bool // a handover has promoted it
+	isTarget     bool // and it has not had a replica yet
+	wasAccepting bool // writes, when it last ran
+	isAppointed  bool // the charm or an election has made it eligible
 
-	promotedAt, deposedAt, resumedAt instant
-	replicatedAt                     instant // when enough replicas last got its writes
-	eligibleSince, eligibleAt        instant // the start and the end of its latest time as an eligible replica
+	promotedAt, deposedAt     instant
+	replicatedAt              instant // when enough replicas last got its writes
+	eligibleSince, eligibleAt instant // the start and the end of its latest time as an eligible replica
 
 	staleFor, uncountedFor, unexplainedFor time.Duration
 }
@@ -61,19 +62,18 @@ func (w *world) runClients() {
 		if r == nil {
 			continue
 		} else if !r.isPrimary() {
+			r.wasAccepting = false
 			r.checkReplica()
 			continue
 		}
 		r.hasClients = r.hasClients || slices.ContainsFunc(w.units, func(by *unit) bool { return by.sentinel.isRunning() && by.sentinel.named == u })
 		r.checkPrimary()
-		if r.hasClients && r.acceptsWrites() && r.data != nil {
-			r.data = &write{previous: r.data, number: r.data.number + 1, at: w.now, by: r, atRisk: r.riskOfWrite()}
-			if last := r.data.previous; r.data.atRisk == isolated && last == r.lastWrite && r.since(last.at) == step {
-				last.atRisk = cmp.Or(last.atRisk, isolated) // It was on its way when the partition began.
-			}
-			r.stream.Offset++
-			r.persist()
-			r.lastWrite, w.writes, w.lastWriter, writers = r.data, append(w.writes, r.data), u, writers+1
+		if r.isRunning() {
+			r.wasAccepting = r.hasClients && r.acceptsWrites() && r.data != nil
+		}
+		if r.wasAccepting && r.isRunning() {
+			r.acknowledge(r.riskOfWrite())
+			w.lastWriter, writers = u, writers+1
 			isHiddenInPair := r.data.atRisk == hidden && w.hiddenPrimary() == u && w.fewestUnits == 2 && r.guard == 0
 			isExcused = isExcused || r.data.atRisk == unguarded || isHiddenInPair
 		}
@@ -84,6 +84,16 @@ func (w *world) runClients() {
 	if !w.isHealthy() {
 		w.unsettledAt = w.now
 	}
+}
+
+func (r *redis) acknowledge(risk rule) {
+	r.data = &write{previous: r.data, number: r.data.number + 1, at: r.now, by: r, atRisk: risk}
+	if last := r.data.previous; risk == isolated && last == r.lastWrite && r.since(last.at) == step {
+		last.atRisk = cmp.Or(last.atRisk, isolated) // It was on its way when the partition began.
+	}
+	r.stream.Offset++
+	r.persist()
+	r.lastWrite, r.writes = r.data, append(r.writes, r.data)
 }
 
 // lasts adds a step to the time for which a condition has held, and returns that time.
@@ -111,9 +121,7 @@ func (r *redis) checkPrimary() {
 	if receivers >= max(r.guard, 1) || !r.acceptsWrites() {
 		r.replicatedAt = r.now
 	}
-	if r.isTarget = r.isTarget && receivers == 0; !r.isRunning() {
-		r.resumedAt = r.now
-	} else if r.isOpen() {
+	if r.isTarget = r.isTarget && receivers == 0; r.isRunning() && r.isOpen() {
 		r.confirm()
 	}
 	if r.data == nil && (r.acceptsWrites() || r.goodReplicas() > 0) {

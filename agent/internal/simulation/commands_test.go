@@ -30,7 +30,7 @@ func (r *redis) answer(c node.Command) any {
 	switch c[0] {
 	case "INFO":
 		return r.infoText(c[1:])
-	case "MULTI", "EXEC", "PUBLISH":
+	case "MULTI", "EXEC", "PUBLISH", "PING", "SLOWLOG":
 	case "PUBSUB":
 		var counts []any
 		for _, channel := range c[2:] {
@@ -273,8 +273,11 @@ func (s *sentinel) execute(commands []node.Command) ([]any, error) {
 			replies[i] = []any{
 				"ip", state.Recorded, "flags", flagsText(state.Flags), "config-epoch", strconv.Itoa(state.Epoch),
 				"last-ok-ping-reply", strconv.Itoa(state.PongAgeMS), "quorum", strconv.Itoa(state.Quorum),
-				"down-after-milliseconds", strconv.Itoa(state.DownAfterMS),
+				"down-after-milliseconds", strconv.Itoa(state.DownAfterMS), "last-ping-sent", strconv.Itoa(state.SilentMS),
 			}
+		case "SET":
+			s.downAfter, replies[i] = time.Duration(c[4].(int))*ms, "OK"
+			s.note("Sentinel's timer is", s.downAfter)
 		case "REPLICAS":
 			replies[i] = nodesReply(state.Replicas)
 		case "SENTINELS":

@@ -151,7 +151,7 @@ func (s *sentinel) askPeers() {
 
 // bestReplica implements [selection].
 func (s *sentinel) bestReplica() *unit {
-	maxInfoAge, maxSilence := 3*infoPeriod, 10*downAfter
+	maxInfoAge, maxSilence := 3*infoPeriod, 10*s.downAfter
 	if primary := &s.servers[s.primary.id]; primary.isDown {
 		maxInfoAge, maxSilence = 5*pingPeriod, maxSilence+s.since(min(primary.pongAt, cmp.Or(primary.pendingSince, primary.changedAt)))
 	}

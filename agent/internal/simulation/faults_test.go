@@ -30,8 +30,11 @@ var (
 			u.killRedis()
 			u.startAgent()
 		}},
-		{"Redis stalls", untilGuarded, func(u *unit, d time.Duration) { u.redis.stalledUntil = u.lasting(d) }},
-		{"pod freezes", untilGuarded, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d) }},
+		{"Redis stalls", 0, func(u *unit, d time.Duration) {
+			u.redis.stalledUntil = u.lasting(d * oneOf[time.Duration](u.world, 1, 3))
+		}},
+		{"pod freezes", 0, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d * 7 / 5) }},
+		{"pod freezes beyond the limit", step, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(stallLimit + d) }},
 		{"volume fails", step, func(u *unit, d time.Duration) {
 			u.volume.fullUntil = u.lasting(d)
 			u.redis.log()

@@ -14,7 +14,7 @@ const (
 	noReplicaYet rule = "a new primary is lost before its only replica, the old one, has attached"
 	isolated     rule = "a partition isolates the primary"
 	notYetFenced rule = "Sentinel replaces the primary before its write guard is raised"
-	queued       rule = "a frozen primary continues"
+	outlasted    rule = "the primary's whole pod continues after a freeze beyond the limit"
 	hidden       rule = "the Sentinel of a failover has not told the others"
 	unguarded    rule = "a partitioned primary is made the only unit"
 )
@@ -35,7 +35,7 @@ const (
 	untilGuarded  = 4 * second // otherwise
 	untilScripted = 1500 * ms  // from the election of a Sentinel, until its script has fenced the primary
 	untilRefenced = 1500 * ms  // from lowering the fence, if a stalled Sentinel is back and still fails over
-	untilDrained  = 500 * ms   // from the end of a freeze
+	stallLimit    = 15 * second
 )
 
 // write is an acknowledged write. With its predecessors, it is also the dataset that resulted from it; nil is no data.
@@ -92,15 +92,24 @@ func (r *redis) riskOfWrite() rule {
 		return rival
 	case r.isTarget && r.guard == 0 && r.since(r.promotedAt) <= 5*second:
 		return noReplicaYet
-	case r.since(r.resumedAt) <= untilDrained,
-		r.since(r.resumedAt) <= untilGuarded && r.cluster.MinReplicas == 0 && r.flakyUntil > r.resumedAt:
-		return queued
 	case r.since(r.deposedAt) <= untilScripted:
 		return notYetFenced
 	case r.isCutOff() && (r.cluster.MinReplicas > 0 || r.hasThirdUnit()) && cutOffFor <= limit:
 		return isolated
 	}
 	return ""
+}
+
+// riskOfQueuedWrite is riskOfWrite for a request that has waited through a stall.
+func (r *redis) riskOfQueuedWrite() rule {
+	isCut := func(other *unit) bool { return max(r.cutUntil[r.id][other.id], r.cutUntil[other.id][r.id]) > r.ranAt }
+	switch {
+	case r.frozenUntil > r.ranAt+stallLimit:
+		return outlasted
+	case slices.ContainsFunc(r.units, isCut):
+		return isolated
+	}
+	return r.lastWrite.atRisk
 }
 
 // hidesPromotion reports whether the Sentinel of a failover has stalled between its promotion and the next INFO. In a handover

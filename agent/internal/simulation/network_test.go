@@ -55,6 +55,20 @@ func (n network) Query(ctx context.Context, server node.Server, commands []node.
 	return replies, nil
 }
 
+// Reach is answered by the kernel, also for a process that does not run [accept].
+func (n network) Reach(ctx context.Context, server node.Server) (err error) {
+	t, to := n.running, n.running.resolve(server.Host)
+	deadline, _ := ctx.Deadline()
+	if !t.await(deadline.Sub(n.clock()), func() bool { return t.reaches(to) }) {
+		err = os.ErrDeadlineExceeded
+	} else if server.Port() == redisPort && to.redis == nil || server.Port() == sentinelPort && to.sentinel == nil {
+		err = syscall.ECONNREFUSED
+	} else {
+		return nil
+	}
+	return &node.RequestError{Server: server.String(), Err: err}
+}
+
 func (t *task) resolve(host string) *unit {
 	switch host {
 	case localHost:

@@ -28,7 +28,7 @@ type redis struct {
 	appendedAt                           instant
 	subscriptions                        []*subscription
 
-	startedAt, loadedAt, rewrittenAt, pausedUntil, stalledUntil instant
+	startedAt, ranAt, loadedAt, rewrittenAt, pausedUntil, stalledUntil instant
 
 	upstream         *link
 	links            [maxUnits]*link
@@ -93,6 +93,10 @@ func (r *redis) hasLockHolder(except string) bool {
 }
 
 func (r *redis) run() {
+	if r.wasAccepting && r.since(r.ranAt) > step {
+		r.acknowledge(r.riskOfQueuedWrite()) // It comes before any other request, and before the guard is checked again [queue].
+	}
+	r.ranAt = r.now
 	if r.now == r.loadedAt || r.now == r.rewrittenAt {
 		r.log()
 	}

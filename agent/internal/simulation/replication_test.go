@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/topology"
 )
 
-const replTimeout = 10 * second
+const replTimeout = 20 * second
 
 // link is a replication connection. Each end keeps it until it learns that the other has closed it, or until replTimeout.
 type link struct {

@@ -104,7 +104,7 @@ func TestSimulatedPackagesUseOnlyTheSeam(t *testing.T) {
 	bypass := regexp.MustCompile(`(?m)\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|New\w+)\(|\bsync\.[A-Z]|^\s*(go|select) `)
 	for _, name := range []string{
 		"failover/handover/*", "failover/shutdown/*", "failover/quorum/*", "failover/promotion/*",
-		"supervisor/apply", "supervisor/aof_replace", "supervisor/candidacy",
+		"supervisor/apply", "supervisor/aof_replace", "supervisor/candidacy", "supervisor/sentinel_timer",
 	} {
 		paths, err := filepath.Glob("../" + name + ".go")
 		if err != nil || len(paths) == 0 {

@@ -2,17 +2,20 @@ package simulation
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
+	"pod-agent/internal/supervisor"
 	"pod-agent/internal/topology"
 )
 
 // Sentinel's periods, as the charm sets them.
 const (
 	downAfter       = 2 * second
+	startDownAfter  = 10 * second
 	failoverTimeout = 4 * second
 	pingPeriod      = 400 * ms
 	infoPeriod      = second
@@ -34,6 +37,7 @@ type sentinel struct {
 	primary                                 *unit
 	servers                                 [maxUnits]server
 	peers                                   [maxUnits]peer
+	downAfter                               time.Duration
 	upSince                                 instant // when it last started or stalled
 	ranAt, helloAt, tiltUntil, stalledUntil instant
 	failover
@@ -67,7 +71,9 @@ type peer struct {
 }
 
 func (u *unit) startSentinel() {
+	timer := startDownAfter
 	if u.volume.sentinel.named == nil {
+		timer = downAfter
 		u.writeSentinelConf(u.service.next) // The charm has recorded the same majority.
 	}
 	if saved := &u.volume.sentinel; saved.named == u && saved.configEpoch > 0 {
@@ -77,8 +83,14 @@ func (u *unit) startSentinel() {
 			saved.named, saved.configEpoch = u.at(primary), 0
 		}
 	}
-	u.sentinel = &sentinel{unit: u, sentinelConf: &u.volume.sentinel, upSince: u.now, ranAt: u.now - u.upTo(step), helloAt: u.now + u.upTo(helloPeriod)}
-	u.sentinel.monitor(u.sentinel.named)
+	s := &sentinel{unit: u, sentinelConf: &u.volume.sentinel, downAfter: timer, upSince: u.now, ranAt: u.now - u.upTo(step)}
+	u.sentinel, s.helloAt = s, u.now+u.upTo(helloPeriod)
+	s.monitor(s.named)
+	u.spawnWhile(func() bool { return u.sentinel == s }, func(t *task) {
+		for timer := new(supervisor.SentinelTimer); ; {
+			t.sleep(timer.Adjust(context.Background(), u.cluster))
+		}
+	})
 }
 
 // monitor switches to a primary, and forgets all that INFO has told.
@@ -130,7 +142,7 @@ func (s *sentinel) ping(h *health, reply topology.Reply) {
 		h.pongAt, h.pendingSince = s.now, 0
 	}
 	if !s.isInTilt() {
-		h.isDown = h.pendingSince != 0 && s.since(h.pendingSince) > downAfter
+		h.isDown = h.pendingSince != 0 && s.since(h.pendingSince) > s.downAfter
 	}
 	if h.isDown {
 		h.downAt = s.now
@@ -153,7 +165,7 @@ func (s *sentinel) watch(u *unit) {
 		reply = topology.Failed // [misconf]
 	}
 	s.ping(&v.health, reply)
-	if u == s.primary && !v.isPrimary && s.since(v.changedAt) > downAfter+2*infoPeriod {
+	if u == s.primary && !v.isPrimary && s.since(v.changedAt) > s.downAfter+2*infoPeriod {
 		v.isDown = true // [wrong-role]
 	}
 }
@@ -225,7 +237,8 @@ func (s *sentinel) state() topology.Sentinel {
 	primary := &s.servers[s.primary.id]
 	found := topology.Sentinel{
 		Host: s.host, Advertised: s.named.host, Recorded: s.primary.host, Epoch: s.configEpoch, IsInTilt: s.isInTilt(),
-		Flags: append(primary.flags(), "master"), PongAgeMS: s.ageMS(primary.pongAt), Quorum: s.quorum(), DownAfterMS: int(downAfter / ms),
+		Flags: append(primary.flags(), "master"), PongAgeMS: s.ageMS(primary.pongAt), Quorum: s.quorum(), DownAfterMS: int(s.downAfter / ms),
+		SilentMS: s.ageMS(cmp.Or(primary.pendingSince, s.now)),
 		Replicas: make([]topology.KnownNode, 0, len(s.planned)-1), Others: make([]topology.KnownNode, 0, len(s.planned)-1),
 	}
 	if s.stage != idle {

@@ -44,6 +44,11 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	starting := time.AfterFunc(sentinelStartTime, func() {
 		status.OfSentinel.Update(func(s *status.Sentinel) { s.HasFailed, s.Ended = false, "" })
 	})
+	go func() {
+		for timer := new(SentinelTimer); sentinel.isRunning(); {
+			time.Sleep(poll.Aligned(timer.Adjust(ctx, c.Reload())))
+		}
+	}()
 	go limitClients(ctx, sentinel, func(c *config.Cluster) node.Server { return node.LocalSentinel(c).Server })
 	go clientlog.Copy(ctx, node.LocalSentinel(c).Server, sentinel.exited, &clientlog.ACLLogReader{})
 	if notifiesCharm {

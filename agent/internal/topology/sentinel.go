@@ -29,6 +29,7 @@ type Sentinel struct {
 	Flags             []Flag
 	Epoch             int
 	PongAgeMS         int // time since the monitored primary (Recorded) last sent a valid PING reply
+	SilentMS          int // how long it has been waiting for the next one; it reports the primary down after DownAfterMS
 	Quorum            int // quorum without config.ReadOnlyQuorum, the amount added to disable failover while read-only
 	DownAfterMS       int
 	Replicas          []KnownNode
@@ -69,11 +70,15 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 		Flags:             parseFlags(primary["flags"]),
 		Epoch:             primary.number("config-epoch"),
 		PongAgeMS:         primary.number("last-ok-ping-reply"),
+		SilentMS:          primary.number("last-ping-sent"),
 		Quorum:            primary.number("quorum"),
 		DownAfterMS:       primary.number("down-after-milliseconds"),
 		Replicas:          ParseKnownNodes(replicasReply),
 		NumOtherSentinels: primary.number("num-other-sentinels"),
 		NumReplicas:       primary.number("num-slaves"),
+	}
+	if s.SilentMS == 0 && slices.Contains(s.Flags, flagDisconnected) {
+		s.SilentMS = s.PongAgeMS
 	}
 	if s.Quorum > config.ReadOnlyQuorum {
 		s.Quorum -= config.ReadOnlyQuorum

@@ -169,4 +169,4 @@ class SentinelView(Value):
     replicas: tuple[KnownReplica, ...] = ()
     others: frozenset[str] = frozenset()
     options: Mapping[str, str] = {}
-    """The Sentinel settings that the charm manages, such as ``down-after-milliseconds``."""
+    """The Sentinel settings that the charm and the pod agent manage."""

@@ -10,12 +10,7 @@ from core import steps as s
 from core.state import ClusterState
 from core.values.nodes import SentinelView
 from decisions.health import is_primary, knows_latest_epoch
-from decisions.settings.redis_config import (
-    due,
-    keeps_startup_down_after,
-    max_lag_s,
-    sentinel_options,
-)
+from decisions.settings.redis_config import SENTINEL_OPTIONS, due, max_lag_s
 
 
 def own_redis_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -47,9 +42,8 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
     if promoted := _missed_failover(state, sentinel):
         yield s.RenewSentinel(promoted)
         return
-    for name, value in sentinel_options(state).items():
-        waits = name == "down-after-milliseconds" and keeps_startup_down_after(state, sentinel)
-        if sentinel.options.get(name) != value and not waits:
+    for name, value in SENTINEL_OPTIONS.items():
+        if sentinel.options.get(name) != value:
             yield s.SetSentinel(state.host, name, value)
 
 

@@ -11,15 +11,19 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.values.guarantees import UNKNOWN_VERSION
-from core.values.nodes import SentinelView
 from core.values.server_setup import Setting
-from decisions.health import has_start_guard, is_serving
 
 FAILOVER_TIMEOUT_MS = "4000"
 """Sentinel repeats a failed election or failover after twice this time."""
 PARALLEL_SYNCS = "9"
 """High enough for Sentinel to reconfigure all replicas at once after a failover. Doing it one by
 one would take an extra second per replica."""
+SENTINEL_OPTIONS = {
+    "failover-timeout": FAILOVER_TIMEOUT_MS,
+    "parallel-syncs": PARALLEL_SYNCS,
+    **c.SENTINEL_PERIODS_MS,
+}
+"""The settings that the charm applies to Sentinel. The pod agent applies ``down-after``."""
 
 
 def min_replicas(state: ClusterState) -> int:
@@ -46,25 +50,9 @@ def start_down_after_ms(state: ClusterState) -> int:
     return max(state.config.down_after_ms, c.START_DOWN_AFTER_MS)
 
 
-def keeps_startup_down_after(state: ClusterState, sentinel: SentinelView) -> bool:
-    """Whether Sentinel should keep its longer startup ``down-after-milliseconds``."""
-    # A new down-after-milliseconds also applies to a PING that is already waiting for a reply. If
-    # the charm lowered the value while the primary is starting, Sentinel could mark it as down.
-    down_after = sentinel.options.get("down-after-milliseconds")
-    redis = state.own_redis
-    serves = is_serving(redis) and redis is not None and not has_start_guard(redis)
-    return down_after == str(start_down_after_ms(state)) and not (
-        serves and sentinel.reaches_primary
-    )
-
-
-def sentinel_options(state: ClusterState) -> dict[str, str]:
-    return {
-        "down-after-milliseconds": str(state.config.down_after_ms),
-        "failover-timeout": FAILOVER_TIMEOUT_MS,
-        "parallel-syncs": PARALLEL_SYNCS,
-        **c.SENTINEL_PERIODS_MS,
-    }
+def repl_timeout_s(state: ClusterState) -> int:
+    """Return a ``repl-timeout`` that outlasts the stall for which a primary keeps its role."""
+    return max(c.REPL_TIMEOUT_S, state.config.down_after_ms // 1000 + 5)
 
 
 # Settings derived from options

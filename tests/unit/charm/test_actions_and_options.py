@@ -18,11 +18,8 @@ from ops import testing
 import constants as c
 import messages
 from actions.cluster_actions import _why_not_switched
-from core.parsers.options import Config
-from core.state import ClusterState
 from core.steps import RestartRedis, SetUnitData
 from decisions import plan
-from decisions.settings.redis_config import sentinel_options
 from errors import RewriteError
 from loop.executor import EXECUTORS
 from tests.unit.support.juju import Juju, host, image_of
@@ -50,12 +47,10 @@ def configure(juju: Juju, **config: Any) -> list[dict[str, str]]:
     return [juju.cluster.redises[host(number)].settings for number in range(3)]
 
 
-def test_down_after_is_applied_to_sentinel_and_redis(juju: Juju):
-    configure(juju, down_after=5000)
-    wanted = sentinel_options(ClusterState("redis-k8s", host(0), config=Config(5000)))
-    for sentinel in juju.cluster.sentinels.values():
-        assert sentinel.options["down-after-milliseconds"] == "5000"
-        assert sentinel.options | sentinel.periods_ms == wanted
+def test_down_after_is_given_to_agent_and_redis(juju: Juju):
+    configure(juju, down_after=30_000)
+    assert juju.agent_config(1, c.SENTINEL)["downAfterMS"] == 30_000
+    assert "repl-timeout 35\n" in juju.file(1, c.REDIS, c.REDIS_CONF)
     assert juju.cluster.redises[host(1)].settings["min-replicas-max-lag"] == "3"
 
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-import constants as c
 import messages
 from core.parsers.options import Config
 from core.steps import RenewSentinel, Requeue, SetRedis, SetSentinel
@@ -125,46 +124,6 @@ def test_two_sentinels_with_one_epoch_settle_on_serving_primary(own, other, is_r
         h2=None,
     )
     assert of_kind(next_steps(state), RenewSentinel) == [RenewSentinel(H0)] * is_renewed
-
-
-def test_sentinel_options_follow_config():
-    state = replace(at_rest(), config=Config(down_after_ms=3000))
-    assert SetSentinel(H0, "down-after-milliseconds", "3000") in next_steps(state)
-
-
-def just_started(host=H1, of=H0, **view):
-    """Return a state whose local Sentinel still has the long start-up ``down-after``."""
-    state = at_rest(host=host, of=of, is_leader=False)
-    own = state.sentinels[host]
-    options = {**own.options, "down-after-milliseconds": str(c.START_DOWN_AFTER_MS)}
-    view = replace(own, options=options, **view)
-    return replace(state, sentinels={**state.sentinels, host: view})
-
-
-@pytest.mark.parametrize("host", [H0, H1])
-def test_startup_down_after_ends_when_primary_is_reachable(host):
-    right = str(Config().down_after_ms)
-    assert SetSentinel(host, "down-after-milliseconds", right) in next_steps(just_started(host))
-
-
-def test_startup_down_after_stays_while_primary_is_unreachable():
-    steps = next_steps(just_started(reaches_primary=False))
-    assert not of_kind(steps, SetSentinel)
-
-
-@pytest.mark.parametrize("change", ["down", "link", "fence"])
-def test_startup_down_after_stays_until_local_redis_is_ready(change):
-    state = just_started(H0 if change == "fence" else H1)
-    own = state.redis[state.host]
-    fenced = {**own.settings, "min-replicas-to-write": c.START_GUARD}
-    changed = {
-        "down": {},
-        "link": {state.host: replace(own, link_up=False)},
-        "fence": {state.host: replace(own, settings=fenced)},
-    }[change]
-    redis = {h: view for h, view in state.redis.items() if h != state.host} | changed
-    steps = next_steps(replace(state, redis=redis))
-    assert not of_kind(steps, SetSentinel)
 
 
 @pytest.mark.parametrize("name", OPTIONS)

@@ -15,7 +15,7 @@ from core.parsers.options import Config
 from core.state import ClusterState
 from core.values.nodes import KnownReplica, RedisView, SentinelView
 from core.values.pod import ContainerView, Image, PodView, VolumeView
-from decisions.settings.redis_config import max_lag_s, sentinel_options
+from decisions.settings.redis_config import SENTINEL_OPTIONS, max_lag_s
 from tests.fakes import write_guard_of
 
 CREDENTIALS = Credentials(
@@ -32,7 +32,7 @@ CREDENTIALS = Credentials(
 IMAGE = Image(server="redis-server", user="redis", group="redis")
 APP = "redis-k8s"
 H0, H1, H2, H3, H4 = (f"redis-k8s-{number}" for number in range(5))
-OPTIONS = sentinel_options(ClusterState(app=APP, host=H0))
+OPTIONS = SENTINEL_OPTIONS
 SETTINGS = {
     "min-replicas-to-write": "1",
     "min-replicas-max-lag": str(max_lag_s(ClusterState(app=APP, host=H0))),

@@ -5,6 +5,7 @@
 //	fence.go     when a primary refuses writes, and reasons.go for the names
 //	guard.go     how many replicas a primary needs otherwise
 //	primary.go   when a primary gives up its role
+//	stall.go     how long a busy primary keeps it
 //	replica.go   when a replica may be promoted
 //	request.go   how a failover is requested
 //	sync.go      how a full sync is made faster
@@ -51,7 +52,7 @@ func Decide(s *Snapshot, m Memory, now time.Time) Decision {
 		t.start()
 		t.again(waiting)
 	case s.Redis.Reply != topology.Replied:
-		t.killIfReplaced()
+		t.endStall()
 		t.Memory.restore.progressAt = time.Time{}
 		t.again(waiting)
 	case t.supervise():
@@ -105,6 +106,7 @@ func (t *tick) remember() {
 	if local := (localState{r.Role, r.PrimaryHost, r.Guard, r.Priority, r.IsLocked}); local != m.local {
 		m.local, m.ChangedAt = local, t.now
 	}
+	m.stall = stallMemory{repliedAt: t.now}
 	m.aof.Observe(&r.Info)
 	m.HasLoaded = m.HasLoaded || !r.Loading
 	if r.IsReplica() {

@@ -35,7 +35,7 @@ func healthyRedis(host, primary string) topology.Redis {
 
 func healthyUnit(t *testing.T, primary string) *unit {
 	u := &unit{T: t, now: time.Unix(1e9, 0)}
-	u.Cluster = &config.Cluster{Host: a, Peers: []string{a, b, c}, MinReplicas: 1, Limits: config.DefaultLimits}
+	u.Cluster = &config.Cluster{Host: a, Peers: []string{a, b, c}, MinReplicas: 1, DownAfterMS: 2000, Limits: config.DefaultLimits}
 	u.Process.Started, u.Redis, u.Sentinel = u.now.Add(-time.Hour), healthyRedis(a, primary), reports(a, primary)
 	u.others.Redis = []topology.Redis{healthyRedis(b, primary), healthyRedis(c, primary)}
 	u.others.Sentinels = []topology.Sentinel{reports(a, primary), reports(b, primary), reports(c, primary)}
@@ -177,17 +177,6 @@ func TestPrimaryStepsDownOnceItsOwnSentinelHasReplacedIt(t *testing.T) {
 	u.expect(SetGuard)
 	u.Redis.Guard, u.others.Sentinels = config.StartGuard, u.others.Sentinels[:1]
 	u.expect(StepDown)
-}
-
-func TestStalledPrimaryWithASilentSuccessorIsKilledOnlyWithACompleteAOF(t *testing.T) {
-	for hasAOF, want := range map[bool][]Kind{true: {KillStalled}, false: nil} {
-		u := healthyUnit(t, a)
-		u.Redis.AOFEnabled = hasAOF
-		u.tick(nil)
-		u.Redis = topology.Redis{Host: a, Reply: topology.Stalled}
-		u.others = topology.Survey{Sentinels: []topology.Sentinel{reports(a, b, epoch(1))}}
-		u.expect(want...)
-	}
 }
 
 func TestGuardCountsAStoppingReplicaUntilItWithdraws(t *testing.T) {

@@ -98,10 +98,10 @@ func (t *tick) checkPartition() bool {
 		own.Replicas = withObservedPriorities(own.Replicas)
 	}
 	own.Replicas = t.withLinkedEligible(own.Replicas)
-	hasLost := hasLostReplicas(c, own, own.DownAfterMS/2)
+	hasLost := hasLostReplicas(c, withoutBusyReplicas(own, c.DownAfterMS/4), c.DownAfterMS/2)
 	isStalled := func(link topology.Replica) bool {
 		seen, _ := own.Replica(link.Host)
-		return link.Online && link.LagSeconds > t.Redis.MaxLag && seen.SilentMS >= own.DownAfterMS/2
+		return link.Online && link.LagSeconds > t.Redis.MaxLag && seen.SilentMS >= c.DownAfterMS/2
 	}
 	if hasLost && (!m.hasLostReplicas || slices.ContainsFunc(t.Redis.Replicas, isStalled)) {
 		// After a partition heals, an old connection stays stalled until TCP retransmits. A replica on a stalled connection
@@ -113,7 +113,7 @@ func (t *tick) checkPartition() bool {
 	if isPartitioned(c, own, 1) || hasLostReplicas(c, own, 1) && !hasLost {
 		t.again(soon)
 	}
-	return isPartitioned(c, own, own.DownAfterMS/2) || t.hasLostThirdUnit(own)
+	return isPartitioned(c, own, c.DownAfterMS/2) || t.hasLostThirdUnit(own)
 }
 
 // checkStalledFailover reports whether a Sentinel that was silent when the fence was lowered is back, and still fails over. It goes

@@ -105,7 +105,7 @@ func (t *tick) hasPromotedTarget() bool {
 // isNamedPodSilent reports whether both servers in the pod of the named primary have stopped answering the local Sentinel. If the
 // handover ran there, its lock outlasts down-after.
 func (t *tick) isNamedPodSilent() bool {
-	own, limitMS := t.Sentinel, t.Sentinel.DownAfterMS/2
+	own, limitMS := t.Sentinel, t.Cluster.DownAfterMS/2
 	return own.PongAgeMS >= limitMS && slices.ContainsFunc(own.Others, func(other topology.KnownNode) bool {
 		return other.Host == own.Recorded && other.SilentMS >= limitMS
 	})
@@ -186,29 +186,6 @@ func AfterSwitch(c *config.Cluster, r *topology.Redis, primary string) []Action 
 	}
 	// The agents will replace an external primary. This unit has the most data, so it stays eligible.
 	return []Action{{Kind: Follow, Host: primary}}
-}
-
-// killIfReplaced kills a stalled primary once Sentinel has promoted another unit. A stalled Redis cannot process REPLICAOF, and
-// on resuming would acknowledge writes that are then lost.
-func (t *tick) killIfReplaced() {
-	if t.Redis.Reply != topology.Stalled {
-		return
-	}
-	peers, local := t.peers(), &t.Memory.local
-	switch {
-	case peers == nil:
-	case peers.SentinelAt(t.Cluster.Host).Advertised == t.Cluster.Host:
-		local.role = topology.RolePrimary // Redis may have been promoted since its last reply.
-	case local.role == topology.RolePrimary:
-		host, isReplaced := t.servingSuccessor(peers)
-		// If the successor is silent, this unit may have the only copy, so that must be on the volume.
-		if named, exists := t.localSuccessor(peers); !isReplaced && exists {
-			host, isReplaced = named, t.Memory.aof.IsComplete && peers.RedisAt(named).Reply != topology.Replied
-		}
-		if isReplaced {
-			t.do(Action{Kind: KillStalled}.warn("watch: another node is the primary; this Redis is stalled, and is killed", "primary", host))
-		}
-	}
 }
 
 // servingSuccessor returns the other unit that the Sentinels name as the primary, if it confirms that role.

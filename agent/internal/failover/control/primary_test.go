@@ -94,16 +94,6 @@ func TestReplacedPrimaryStaysEligibleOnlyBehindAnExternalRedis(t *testing.T) {
 	}
 }
 
-func TestStalledRedisIsKilledOnlyAsAReplacedPrimary(t *testing.T) {
-	u := healthyUnit(t, b)
-	u.Redis = topology.Redis{Reply: topology.Stalled}
-	u.expect()
-	u.sentinelsName(a, epoch(1))
-	u.expect()
-	u.sentinelsName(b, epoch(2))
-	u.expect(KillStalled)
-}
-
 func TestPromotedReplicaKeepsItsRoleWhileTheFailoverMayBeHidden(t *testing.T) {
 	situations{
 		"no sign of a failover":      {unchanged, []Kind{StepDown}},

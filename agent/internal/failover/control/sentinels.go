@@ -94,6 +94,17 @@ func hasLostReplicas(c *config.Cluster, own topology.Sentinel, limitMS int) bool
 	return left < needed && promotable > 0
 }
 
+// withoutBusyReplicas counts a replica as responsive while the Sentinel in its pod is, as when it runs a slow write.
+func withoutBusyReplicas(own topology.Sentinel, limitMS int) topology.Sentinel {
+	own.Replicas = slices.Clone(own.Replicas)
+	for i, replica := range own.Replicas {
+		if slices.ContainsFunc(own.Others, func(other topology.KnownNode) bool { return other.Host == replica.Host && other.SilentMS < limitMS }) {
+			own.Replicas[i].SilentMS = 0
+		}
+	}
+	return own
+}
+
 // withObservedPriorities returns a copy of replicas with Sentinel's placeholder priorities corrected. After a failover, Sentinel
 // reports priority 100 for each replica until it reaches that replica. In the copy, every priority except config.Eligible is 0.
 //

@@ -109,6 +109,7 @@ type Memory struct {
 	unsure         stopwatch // Redis is not running, and a silent Sentinel may have promoted it
 	primary        primaryMemory
 	replica        replicaMemory
+	stall          stallMemory
 	standby        standbyMemory
 	restore        restoreMemory
 	volume         volumeMemory

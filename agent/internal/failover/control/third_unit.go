@@ -37,7 +37,7 @@ func hasThirdVoter(c *config.Cluster, own topology.Sentinel) bool {
 // third of three units counts until the charm has reset the local Sentinel.
 func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
 	c, isDown := t.Cluster, own.Host == ""
-	answers := func(other topology.KnownNode) bool { return other.SilentMS < own.DownAfterMS/2 }
+	answers := func(other topology.KnownNode) bool { return other.SilentMS < c.DownAfterMS/2 }
 	isCandidate := func(r topology.KnownNode) bool { return r.IsEligible() && slices.Contains(c.Peers, r.Host) }
 	isGrowing := isDown && len(c.Peers) > 2 && t.Redis.Guard == 0
 	mayBeReplaced := isDown || !slices.ContainsFunc(own.Others, answers) && slices.ContainsFunc(own.Replicas, isCandidate)
@@ -86,7 +86,7 @@ func (t *tick) hasLostUnguardedPrimary() bool {
 		m.isUncounted = false
 	}
 	return m.isUncounted && slices.ContainsFunc(own.Others, func(other topology.KnownNode) bool {
-		return other.Host == t.Redis.PrimaryHost && other.SilentMS >= own.DownAfterMS/4
+		return other.Host == t.Redis.PrimaryHost && other.SilentMS >= c.DownAfterMS/4
 	})
 }
 

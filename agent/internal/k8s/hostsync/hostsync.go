@@ -37,11 +37,14 @@ func Run(ctx context.Context, c *config.Cluster) error {
 		names[host] = entry{address: address, lastAnswer: answer(address)}
 	}
 	var pods podLister
-	// Restore repl-timeout, in case a previous process was killed while reconnectToPrimary had lowered it. Errors are ignored,
-	// because they usually mean that Redis has not started yet.
-	go func(c *config.Cluster) { _ = resetReplTimeout(ctx, c) }(c)
+	var stallLimit time.Duration
 	for isStopped := false; !isStopped || node.LocalRedis(c).DelaysExit(ctx); {
-		c = c.Reload()
+		if c = c.Reload(); c.StallLimit() != stallLimit {
+			// repl-timeout follows down-after. A previous process may also have been killed while reconnectToPrimary had lowered it.
+			// Errors are ignored, because they usually mean that Redis has not started yet.
+			stallLimit = c.StallLimit()
+			go func(c *config.Cluster) { _ = resetReplTimeout(ctx, c) }(c)
+		}
 		before := names
 		names = decideNames(before, observe(ctx, c, &pods, before, ownAddresses))
 		addresses := map[string]string{}
@@ -161,7 +164,7 @@ func resetReplTimeout(ctx context.Context, c *config.Cluster) error {
 		if err != nil {
 			return err
 		}
-		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.ReplTimeoutIn(epoch))
+		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.Reload().ReplTimeoutIn(epoch))
 	})
 }
 

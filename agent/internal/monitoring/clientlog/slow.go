@@ -14,7 +14,7 @@ import (
 
 const (
 	slowTopic = "slow command"
-	// Commands that take at least this long are always logged, regardless of the rate limit, because they may cause a failover.
+	// Commands that take at least this long are always logged, regardless of the rate limit, because they delay every client.
 	// They cannot flood the log, since Redis can run at most one of them per second.
 	stallThreshold = time.Second
 	// Client name of the connections that read SLOWLOG.

@@ -117,6 +117,15 @@ func (s Server) dialTCP(ctx context.Context) (net.Conn, error) {
 	}
 }
 
+func (tcp) Reach(ctx context.Context, s Server) error {
+	connection, err := s.dialTCP(ctx)
+	if err != nil {
+		return s.wrapError(Command{"connect"}, err)
+	}
+	files.CloseQuietly(connection)
+	return nil
+}
+
 // verify checks the certificate chain of a server in another pod, but not its host name.
 func (s Server) verify(state tls.ConnectionState) error {
 	if s.Host == s.cluster.Local {

@@ -107,6 +107,11 @@ func (s Sentinel) HasQuorum(ctx context.Context) bool {
 	return err == nil && state.LacksOnlyReadOnlyQuorum(errlog.RootCause(rejection).Error())
 }
 
+// SetDownAfter sets down-after-milliseconds, which also applies to a PING that is under way.
+func (s Sentinel) SetDownAfter(ctx context.Context, ms int) error {
+	return s.expectOK(ctx, append(s.command("SET"), "down-after-milliseconds", ms))
+}
+
 // FailOver sends SENTINEL FAILOVER. After a timeout or connection error, the failover may still happen.
 func (s Sentinel) FailOver(ctx context.Context) error { return s.expectOK(ctx, s.command("FAILOVER")) }
 

@@ -5,10 +5,12 @@ import (
 	"time"
 )
 
-// Transport carries the requests of Server.Query and Redis.Subscribe. Its errors are of type *RequestError.
+// Transport carries the requests to other processes. Its errors are of type *RequestError.
 type Transport interface {
 	Query(ctx context.Context, to Server, commands []Command) ([]any, error)
 	Subscribe(ctx context.Context, to Server, channel, name string) (release func(), err error)
+	// Reach opens a TCP connection, and closes it without sending anything.
+	Reach(ctx context.Context, to Server) error
 }
 
 // Network is the Transport of this process. Only the simulation replaces it.
