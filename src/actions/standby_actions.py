@@ -135,7 +135,7 @@ def _results(before: ClusterState, promotion: StandbyPromotion) -> dict[str, str
         "primary": before.unit(before.agreed_primary),
         "source": _FENCE_MESSAGES[promotion.fence],
     }
-    if not promotion.serves:
+    if not promotion.accepts_writes:
         results["warning"] = messages.NOT_SERVING_YET
     if not standby.follows(before):
         return results

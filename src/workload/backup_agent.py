@@ -220,7 +220,7 @@ def _read_frame(output: IO[bytes]) -> CutSegment | StreamStatus | None:
         return None
     header = found.get("segment")
     if not header:
-        return StreamStatus(found.get("waits", ""), found.get("note", ""))
+        return StreamStatus(found.get("waitReason", ""), found.get("note", ""))
     first, to = header["from"]["offset"], header["to"]
     flushes = tuple(
         Flush(each["command"], each["offset"], each["time-ms"], each.get("database"))

@@ -63,13 +63,13 @@ def server(text: str) -> Server:
 def verdict(text: str, asked: Sequence[Setting]) -> Verdict:
     try:
         answer = json.loads(text)
-        taken = answer.get("taken", {})
+        accepted = answer.get("accepted", {})
         settings = []
         for each in asked:
             name, _, kind = each.name.partition(" ")
-            if name in taken:
-                value = value_of_class(taken[name]["value"], kind)
-                settings.append(replace(each, value=value, is_live=taken[name]["isLive"]))
+            if name in accepted:
+                value = value_of_class(accepted[name]["value"], kind)
+                settings.append(replace(each, value=value, is_live=accepted[name]["isLive"]))
         version = version_in(answer["info"]) if "info" in answer else UNKNOWN_VERSION
     except (ValueError, KeyError) as e:
         raise WorkloadError(f"The pod agent's check of the settings cannot be read: {e}") from e

@@ -100,7 +100,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
         assert "still receives writes" in promote(third, quiet_s=TIMEOUT_S)
         allow(source_server, *REPLICATION_RULES, "+config")
         assert promote(third) == StandbyPromotion(
-            2, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
+            2, SourceFence.GUARDED, skipped="", accepts_writes=True, checked_s=ANY
         )
     assert int(second.client().get("count")) == last[0] > 0
     assert not accepts_writes(source_server.client)
@@ -130,7 +130,11 @@ def test_promotion_needs_force_if_source_is_down(node: Node, source_server: Redi
     wait_for_report(node, lambda found: found.link is Link.DOWN and found.is_transient)
     assert "the source cannot be queried" in promote(node)
     forced = promote(node, "force")
-    assert (forced.standby_epoch, forced.fence, forced.serves) == (2, SourceFence.NONE, True)
+    assert (forced.standby_epoch, forced.fence, forced.accepts_writes) == (
+        2,
+        SourceFence.NONE,
+        True,
+    )
     assert "does not answer" in forced.skipped
     assert accepts_writes(node.client())
     assert "last" in node.cluster.keys(node.host)
@@ -160,7 +164,7 @@ def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster
     cluster.start(first.host)
     wait_until(cluster.is_settled, "the replicas are in sync")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
-    assert promote(first, "force").serves
+    assert promote(first, "force").accepts_writes
     assert accepts_writes(cluster.primary_node.client())
     assert writer.lost() == set()
 

@@ -152,7 +152,7 @@ def test_sentinel_failover_of_source_needs_no_confirmation(node: Node, make_sour
             lambda: sentinel.sentinel_master("old")["flags"] == "master", "the failover ends"
         )
         assert promote(node) == StandbyPromotion(
-            2, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
+            2, SourceFence.GUARDED, skipped="", accepts_writes=True, checked_s=ANY
         )
         assert (write_guard(old), write_guard(new)) == ("0", str(c.START_GUARD))
 
@@ -258,7 +258,7 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
         node, lambda found: found.standby_epoch == 3 and found.in_sync_s and not found.failure
     )
     assert promote(node) == StandbyPromotion(
-        4, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
+        4, SourceFence.GUARDED, skipped="", accepts_writes=True, checked_s=ANY
     )
 
 

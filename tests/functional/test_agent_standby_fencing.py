@@ -56,7 +56,7 @@ def follow(node: Node, source: RedisServer, *rights: str, secret: Source = SOURC
 
 
 def promoted(fence: SourceFence) -> StandbyPromotion:
-    return StandbyPromotion(2, fence, skipped="", serves=True, checked_s=ANY)
+    return StandbyPromotion(2, fence, skipped="", accepts_writes=True, checked_s=ANY)
 
 
 def is_old_source_writable(node: Node, secret: Source = SOURCE) -> bool:
@@ -225,7 +225,7 @@ def test_forced_promotion_reports_externally_lifted_fence(node: Node, source_ser
     source_server.client.config_set("min-replicas-to-write", 0)
     node.client().client_unpause()
     assert process.wait(TIMEOUT_S) == 0
-    assert '"hold":"none"' in node.log("promote") and "whatever manages" in node.log("promote")
+    assert '"fence":"none"' in node.log("promote") and "whatever manages" in node.log("promote")
 
 
 @pytest.mark.long
@@ -296,7 +296,7 @@ def test_replica_only_address_allows_replication_but_not_promotion(
     assert "reaches only replicas: name its primary" in promote(node)
     assert (write_guard(primary), write_guard(replica)) == ("0", "0")
 
-    assert promote(node, "force").serves
+    assert promote(node, "force").accepts_writes
     wanted = set_epoch(node.cluster, 2)
     assert "only replicas" in wait_for_report(node, lambda found: found.id == wanted).problem
 
@@ -359,5 +359,5 @@ def test_interrupted_promotion_from_single_unit_source_can_be_retried(
     assert promote(node) == promoted(SourceFence.SELF_FENCED)
     assert "last" in node.cluster.keys(node.host)
     assert not is_old_source_writable(node, secret)
-    assert promote(charm_source, "force").serves
+    assert promote(charm_source, "force").accepts_writes
     wait_for_report(node, lambda found: found.accepts_writes)

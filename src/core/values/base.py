@@ -32,7 +32,7 @@ class Value(Struct, frozen=True):
     """Immutable, and compared by its class and fields. A default of ``{}`` is not shared."""
 
     def __repr__(self) -> str:
-        # Stored digests are computed from this text, so its form must not change.
+        # A digest of this text changes with the fields, so it must not outlast the pod.
         marks = {each.name: getattr(each.type, "__metadata__", ()) for each in fields(self)}
         names = (name for name in marks if "hidden" not in marks[name])
         shown = ", ".join(f"{name}={getattr(self, name)!r}" for name in names)

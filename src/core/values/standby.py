@@ -133,13 +133,13 @@ class SourceFence(str, enum.Enum):
 
 
 class StandbyPromotion(AgentReport):
-    standby_epoch: int = field(name="term")
-    fence: SourceFence = field(name="hold")
+    standby_epoch: int
+    fence: SourceFence
     skipped: str
     """Why a forced promotion may have lost writes; empty if the standby had caught up."""
-    serves: bool
+    accepts_writes: bool
     """The primary accepts writes."""
-    checked_s: int = field(name="checked", default=0)
+    checked_s: int = field(name="verifiedAt", default=0)
     """The Unix time at which the pod agent confirmed that the source had no new writes. The value
     is 0 if a forced promotion skipped the check."""
 

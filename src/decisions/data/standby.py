@@ -14,7 +14,7 @@ A standby is a read-only application that replicates from another Redis, called 
 
 from collections.abc import Iterator
 
-from msgspec.structs import asdict, astuple
+from msgspec.structs import asdict
 
 import constants as c
 import messages
@@ -24,7 +24,7 @@ from core.steps import Requeue, SetAppData, Step
 from core.values.backups import JobState, Report, Work
 from core.values.base import replace
 from core.values.nodes import RedisView
-from core.values.standby import AgentSource, Link, Order, SourceReport, is_read_only_epoch
+from core.values.standby import AgentSource, Link, Order, Source, SourceReport, is_read_only_epoch
 from decisions.data import backup_progress, backups
 from decisions.data.backups import StartBackup
 from decisions.health import primary_of
@@ -71,14 +71,23 @@ def was_promoted(state: ClusterState) -> bool:
     return bool(view.secret) and not has_new_source(state) and not is_read_only_epoch(view.epoch)
 
 
+def _source_id(source: Source, seal: str) -> str:
+    """Return an HMAC of the connection settings, which cannot reveal the password.
+
+    The pod agent's report on the volume has this ID, so the text must stay as it is.
+    """
+    servers = (source.address, source.sentinels, source.primary_name, source.replicas)
+    logins = (source.user, source.password, source.sentinel_user, source.sentinel_password)
+    tls = (source.tls, source.authorities, source.cert, source.key)
+    return keyed_digest(seal, repr((*servers, *logins, *tls)))
+
+
 def agent_source(state: ClusterState) -> AgentSource | None:
     """Return the pod agent's settings for the source, the Redis server in ``replicate-from``."""
     view, order = state.standby, state.standby.order
     if view.source is None or state.credentials is None:
         return None
-    # An HMAC, so that the ID cannot reveal the password.
-    source_id = keyed_digest(state.credentials.seal, repr(astuple(view.source)))
-    source = AgentSource(**asdict(view.source), id=source_id)
+    source = AgentSource(**asdict(view.source), id=_source_id(view.source, state.credentials.seal))
     is_ordered = order and (order.standby_epoch, order.secret) == (view.epoch, view.secret)
     if order and is_ordered and order.is_ready:
         return replace(source, standby_epoch=order.standby_epoch, confirmed_run_id=order.confirmed)

@@ -137,7 +137,9 @@ class Pair:
             result = promote(self.node)
             if isinstance(result, str):
                 raise RefusedError(result)
-            assert result.serves and result.fence.stops_all_writes and not result.skipped, result
+            assert (
+                result.accepts_writes and result.fence.stops_all_writes and not result.skipped
+            ), result
             # A paused source makes each operation wait for its timeout.
             self._wait_for_operations(Outcome.REFUSED, 100, or_unanswered=2)
         assert call(self.standby, "ROLE")[0] == b"master"

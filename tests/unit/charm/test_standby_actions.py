@@ -115,7 +115,9 @@ def test_rejected_promotion_changes_nothing(juju: Juju, agent: Agent):
 def test_forced_promotion_reports_age_of_last_write(juju: Juju, agent: Agent):
     make_standby(juju)
     agent.found = {"in_sync_s": int(time.time()) - 3600}
-    agent.promotion = StandbyPromotion(2, SourceFence.NONE, "it does not answer", serves=True)
+    agent.promotion = StandbyPromotion(
+        2, SourceFence.NONE, "it does not answer", accepts_writes=True
+    )
     results = juju.action(0, "promote-to-primary", force=True)
     assert 3600 <= int(results["last-write-age-seconds"]) < 7200
     assert (juju.app_data[c.STANDBY_EPOCH_KEY], agent.source["isFormer"]) == ("2", True)

@@ -22,7 +22,7 @@ class Admin(Login):
     pass
 
 
-def test_repr_has_the_form_behind_stored_digests_and_no_hidden_field():
+def test_repr_has_every_field_that_is_not_hidden():
     assert repr(Admin("a", "secret", {"b": "c"})) == "Admin(name='a', rights={'b': 'c'})"
 
 

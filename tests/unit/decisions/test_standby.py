@@ -14,7 +14,7 @@ import messages
 from core.state import ClusterState, RolloutView
 from core.steps import Requeue, SentinelFailover, SetAppData, SetQuorum
 from core.values.backups import BackupsView, JobState, Report, Work
-from core.values.standby import Link, Order
+from core.values.standby import Link, Order, Source
 from decisions import plan
 from decisions.data.standby import StartBackup, action_results, agent_source, blocked_status
 from loop import status
@@ -255,3 +255,36 @@ def test_status_action_reports_source_link_and_lag():
         "source-lag-bytes": "7",
         "source-lag-seconds": "2",
     }
+
+
+FULL_SOURCE = Source(
+    sentinels=("a:1", "b:2"),
+    primary_name="main",
+    replicas=("c:3",),
+    user="u",
+    password="p'\"\\é",
+    sentinel_user="su",
+    sentinel_password="sp",
+    tls=True,
+    authorities="ca\n",
+    cert="cert",
+    key="key",
+)
+
+
+def id_of(source: Source) -> str:
+    state = following()
+    credentials = replace(state.credentials, seal="seal")
+    standby = replace(state.standby, source=source)
+    return agent_source(replace(state, credentials=credentials, standby=standby)).id
+
+
+def test_source_id_is_the_one_that_version_8_stores():
+    plain = "a3221ff9736f0868bf7f977d42076176fd79e342c11923692f38547dc47223fa"
+    full = "7c4711c98c69b13331105d75568974d143ea412f155244657e44360aa94d810d"
+    assert (id_of(Source("old:6379")), id_of(FULL_SOURCE)) == (plain, full)
+
+
+@pytest.mark.parametrize("name", Source.__struct_fields__)
+def test_source_id_changes_with_each_setting(name: str):
+    assert id_of(replace(FULL_SOURCE, **{name: "another"})) != id_of(FULL_SOURCE)

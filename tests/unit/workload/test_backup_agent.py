@@ -31,7 +31,7 @@ def test_incomplete_frame_is_dropped():
     agent = BackupAgent(SimpleNamespace(exchange=lambda *_: exchange))
     frames = []
     with ours, theirs:
-        theirs.sendall(frame + b'{"waits": "why"}\n' + frame[:-1])
+        theirs.sendall(frame + b'{"waitReason": "why"}\n' + frame[:-1])
         theirs.shutdown(socket.SHUT_WR)
         with pytest.raises(JobError, match="killed"):
             frames.extend(agent.record("", [SEGMENT]))

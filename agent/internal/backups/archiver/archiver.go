@@ -60,8 +60,8 @@ type Request struct {
 type Frame struct {
 	Segment    *segment.Header `json:"segment,omitempty"` // the segment's header, with the Marks field omitted
 	Bytes      int64           `json:"bytes,omitempty"`
-	WaitReason string          `json:"waits,omitempty"` // why archiving is blocked
-	Note       string          `json:"note,omitempty"`  // message for the charm to log
+	WaitReason string          `json:"waitReason,omitempty"` // why archiving is blocked
+	Note       string          `json:"note,omitempty"`       // message for the charm to log
 }
 
 type archiver struct {

@@ -26,11 +26,11 @@ const (
 
 // Promotion is the result of a standby promotion. Outside this package, a "promotion" alone is that of a replica.
 type Promotion struct {
-	StandbyEpoch  config.StandbyEpoch `json:"term"`
-	Fence         FenceMethod         `json:"hold"`
-	Skipped       string              `json:"skipped"` // why a forced promotion may have lost writes; empty if none were lost
-	VerifiedAt    int64               `json:"checked"` // Unix time at which the fence was verified; 0 if Skipped is set
-	AcceptsWrites bool                `json:"serves"`  // whether the primary already accepts writes
+	StandbyEpoch  config.StandbyEpoch `json:"standbyEpoch"`
+	Fence         FenceMethod         `json:"fence"`
+	Skipped       string              `json:"skipped"`       // why a forced promotion may have lost writes; empty if none were lost
+	VerifiedAt    int64               `json:"verifiedAt"`    // Unix time at which the fence was verified; 0 if Skipped is set
+	AcceptsWrites bool                `json:"acceptsWrites"` // whether the primary already accepts writes
 }
 
 // Promote makes a read-only application writable. It increments the standby epoch, a counter that determines whether the

@@ -26,7 +26,7 @@ type Setting struct {
 
 // SettingsResult is the result of CheckSettings. Accepted and Info are only valid if there are no faults.
 type SettingsResult struct {
-	Accepted    map[string]AcceptedSetting `json:"taken,omitempty"`
+	Accepted    map[string]AcceptedSetting `json:"accepted,omitempty"`
 	Faults      []string                   `json:"faults,omitempty"`
 	ModuleFault string                     `json:"moduleFault,omitempty"`
 	Info        map[string]string          `json:"info,omitempty"` // the fields of INFO server
