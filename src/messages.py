@@ -47,6 +47,9 @@ UNUSABLE = "Redis cannot access {path} and chown failed: change its owner on the
 CANNOT_PERSIST = "Redis cannot write to its volume: see kubectl logs {pod} -c redis"
 REDIS_EXITS = 'Redis cannot start, see its log or roll back: "{words}"'
 SENTINEL_EXITS = 'Sentinel cannot start, see its log or roll back: "{words}"'
+OLD_PEERS = (
+    "A charm older than version {number} runs on {units}: refresh to version {number} first"
+)
 REFRESH_FAILED = "{change} failed, {unit} cannot start"
 TO_ROLL_BACK = "To roll back: {command}"
 NOT_REFRESHED = "Not refreshed yet. To roll back: {command}"
@@ -526,7 +529,6 @@ CHOSEN_UNKNOWN = "Correct or unset system-users first, since it may set these pa
 NO_SUCH_RELATION = "No application has the user {user}; existing users: {users}"
 STILL_ROTATING = "Password rotation is still in progress on {units}; try again in a moment"
 CERTIFICATE_OR_USER = "Give either user or client-certificate, not both"
-CERTIFICATE_IN_REFRESH = "Complete the refresh first: {units} run another revision"
 CERTIFICATE_REPLACED = "is being replaced; the application status shows the progress"
 NOT_CONFIRMED = "This permanently deletes all data: confirm with application={app}"
 NOT_ALL_LOST = "Cannot start empty: {reason}"

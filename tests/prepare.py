@@ -9,14 +9,14 @@ from pathlib import Path
 from lab.client import cache
 from lab.images import image
 from lab.packing import pack
+from tests.golden import unpack_previous
 from tests.lab.clients.helpers import shops
-from tests.lab.helpers import releases
 from trials import object_store
 
 if __name__ == "__main__":
     image("prometheus", cache())
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        release = releases.unpack(releases.PREVIOUS, folder)
+        release = unpack_previous(folder)
         for number, charm in enumerate((release, shops.charm(folder), object_store.CHARM)):
             pack(charm, folder / str(number), cache())

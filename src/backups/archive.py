@@ -28,8 +28,7 @@ logger = logging.getLogger(__name__)
 REQUESTS_AT_ONCE = 16
 _READS_AT_ONCE = 32
 RESTORE_TESTS = "restore-tests"
-"""The store folder with each application's latest restore test result. Charm versions up to
-5 ignore this folder."""
+"""The store folder with each application's latest restore test result."""
 
 
 # Backups

@@ -145,7 +145,7 @@ class CertificateRequest(ops.Object):
         return [self._wanted]
 
     def _replace_unsigned_key(self, _: ops.EventBase) -> None:
-        """Replace an ECDSA key from charm version 5 or older with an RSA key.
+        """Replace a stored ECDSA key with an RSA key; see ``core.migrations``.
 
         The ECDSA key is kept if the provider has issued a certificate for it. The charm cannot
         wait for an explicit rejection, because some providers never publish errors.

@@ -17,10 +17,10 @@ from ops import hookcmds
 
 import constants as c
 import messages
+from core import migrations
 from core.values.access import TlsRecord
 from core.values.base import Value
-from core.values.exposure import ExposureRecord, ExposureView
-from core.values.failover_quorum import Activation
+from core.values.exposure import ExposureView
 from core.values.pod import LegacyData
 from core.values.server_setup import NEW, Setup, SetupRequest
 from errors import CredentialsRefusedError, SecretError, SecretRefusedError
@@ -172,15 +172,7 @@ class Peers:
         return {
             "modules": request.modules,
             "redis-conf": request.conf,
-            # Charm version 5 did not store these three options, so infer their values from other
-            # databag keys.
-            "failover-quorum": json.dumps(Activation.decode(self.app_data(c.QUORUM_KEY)).is_on),
-            "tls-auth-clients": json.dumps(bool(self.app_data(c.CLIENT_AUTH_KEY))),
-            "expose-replicas": json.dumps(
-                not ExposureRecord.decode(self.app_data(c.EXPOSURE_KEY)).is_primary_only
-            ),
-            **json.loads(self.app_data(c.ALL_OPTIONS_KEY) or "{}"),
-            **json.loads(self.app_data(c.OPTIONS_KEY) or "{}"),
+            **migrations.options(self.app_data),
         }
 
     @property
@@ -194,7 +186,7 @@ class Peers:
         return {host: LegacyData(**json.loads(text)) for host, text in found.items()}
 
     def exposure(self) -> ExposureView:
-        record = ExposureRecord.decode(self.app_data(c.EXPOSURE_KEY))
+        record = migrations.exposure(self.app_data)
         return ExposureView(record, keepers=frozenset(self.unit_data(c.EXPOSURE_KEY)))
 
     def tls_records(self) -> dict[str, TlsRecord]:

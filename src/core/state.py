@@ -296,12 +296,8 @@ class ClusterState(Value):
 
     @property
     def plain_port(self) -> int:
-        """The port on which a Redis with TLS also listens without it, or 0.
-
-        The leader's record alone is not enough, because it outlasts a rollback to version 7.
-        """
-        is_allowed = self.clients.without_tls and not self.tls.clients.recorded.is_on
-        return c.PLAIN_PORT if self.clients.has_plain_port and is_allowed else 0
+        """The port on which a Redis with TLS also listens without it, or 0."""
+        return c.PLAIN_PORT if self.clients.has_plain_port else 0
 
     @property
     def quorum_setting(self) -> int:

@@ -23,7 +23,6 @@ from decisions.upgrades import start_failure, upgrade
 
 DECISIONS = (
     # The leader records credentials, options, units and the first primary.
-    external_access.record_steps,
     bootstrap.record_steps,
     new_units.record_steps,
     server_setup.leader_steps,

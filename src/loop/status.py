@@ -436,6 +436,7 @@ UNIT_RULES = Rules(
         *COMMON,
         *UNIT_FAULTS,
         Rule(ops.BlockedStatus, foreign_data.unit_status),
+        Rule(ops.BlockedStatus, upgrade.old_peers_status),
         Rule(ops.BlockedStatus, password_rotation.manual_change_status),
         Rule(ops.WaitingStatus, foreign_data.waiting_status),
         Rule(ops.WaitingStatus, _no_peers),

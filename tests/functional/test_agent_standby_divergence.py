@@ -38,6 +38,7 @@ from tests.functional.helpers.source import (
     wait_for_report,
     write_guard,
 )
+from tests.golden import PREVIOUS
 from trials.redis_server import RedisServer
 
 
@@ -206,7 +207,7 @@ def test_standby_does_not_sync_from_lagging_source_replica(node: Node, make_sour
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("release", ["210abee", pytest.param("edbb934", marks=pytest.mark.long)])
+@pytest.mark.parametrize("release", ["210abee", pytest.param(PREVIOUS, marks=pytest.mark.long)])
 def test_standby_state_written_by_release_is_still_honoured(
     node: Node, source_server: RedisServer, release: str
 ):

@@ -5,6 +5,8 @@
 
 ``python -m tests.golden.record COMMIT [SCENARIO ...]`` runs each scenario in its own lab model. It
 writes ``SCENARIO.yaml`` and the charm's source, ``charm.tar.xz``, to ``tests/golden/COMMIT``.
+Only the latest release keeps its source.
+
 Passwords, IDs and addresses are replaced with stable placeholders, except in the ``VERBATIM``
 scenarios. Certificates and keys are kept, because they must match each other.
 
@@ -38,14 +40,13 @@ import yaml
 
 from lab import Model
 from lab.packing import read_meta
-from tests.golden import backups
+from tests.golden import ARCHIVE, HERE, backups
 from tests.lab.clients.helpers import shops, tenants
 from trials import object_store, pitr, sides
 from trials.ca import CertificateAuthority
 
 APP = "redis-k8s"
 MODEL = "demo"
-HERE = Path(__file__).parent
 ROOT = HERE.parents[1]
 LAB = ROOT / "tests/lab"
 NOT_PACKED = (".ci", "docs", "lab", "lib", "requirements-dev.*", "scripts", "tests", "trials")
@@ -93,14 +94,12 @@ class Scenario:
     def deploy(self, units: int = 1, **config: Any) -> None:
         """Deploy the charm and wait until it is active and idle."""
         config = {name.replace("_", "-"): value for name, value in config.items()}
-        # Forward the Pebble notices of all users, so that every charm revision receives its own.
         self.model.deploy(
             self.charm,
             app=APP,
             units=units,
             config=config,
             resources=self.resources,
-            settings={"notices": "all"},
         )
         self.rest()
 
@@ -541,7 +540,7 @@ def _dump(found: Mapping[str, Any], to: Path) -> None:
 
 def source(commit: str, folder: Path) -> None:
     """Extract the charm's source at a commit, first creating its archive from git if needed."""
-    kept = HERE / commit / "charm.tar.xz"
+    kept = HERE / commit / ARCHIVE
     if not kept.exists():
         kept.parent.mkdir(exist_ok=True)
         command = ["git", "archive", commit, "--", ".", *(f":!{each}" for each in NOT_PACKED)]

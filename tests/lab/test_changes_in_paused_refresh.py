@@ -10,10 +10,11 @@ from pathlib import Path
 import pytest
 
 from lab.kubernetes.objects import partition_of
+from tests.golden import unpack_previous
 from tests.lab.clients.helpers import shops
 from tests.lab.clients.helpers.relations import remove_client
 from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, RELAXED, ROOT, Cluster
-from tests.lab.helpers.releases import PREVIOUS, unpack, wait_for_end_of_refresh
+from tests.lab.helpers.releases import wait_for_end_of_refresh
 from tests.lab.security.helpers.checks import SWITCH_LIMIT_S, transport_mismatch
 from tests.lab.security.helpers.mutual_tls import UNITS_CA
 from tests.lab.security.helpers.rotation import accepts, passwords, rotate, rotation_pending
@@ -76,7 +77,7 @@ def rotate_passwords(cluster: Cluster) -> None:
 
 
 def test_each_change_works_or_waits_for_the_end_of_the_refresh(tmp_path: Path):
-    released = unpack(PREVIOUS, tmp_path)
+    released = unpack_previous(tmp_path)
     with Cluster("paused", tmp_path, RELAXED, charm=released, period_s=LIGHT_PERIOD_S) as cluster:
         model = cluster.model
         cluster.form(3, UNITS_CA.issue("any").write(tmp_path))

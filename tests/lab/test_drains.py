@@ -12,8 +12,9 @@ from pathlib import Path
 import pytest
 
 from lab import LabError
+from tests.golden import unpack_previous
 from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, ROLL_LIMIT_S, ROOT, Cluster
-from tests.lab.helpers.releases import PREVIOUS, unpack, wait_for_end_of_refresh
+from tests.lab.helpers.releases import wait_for_end_of_refresh
 from trials import preload
 from trials.cluster import TRIAL_ERRORS
 
@@ -156,7 +157,7 @@ def test_five_units_allow_second_eviction_during_sync_but_no_third(cluster: Clus
 
 
 def test_budget_covers_pods_of_previous_release_in_refresh_and_after_rollback(tmp_path: Path):
-    old = unpack(PREVIOUS, tmp_path)
+    old = unpack_previous(tmp_path)
     with Cluster("old-budget", tmp_path, charm=old, nodes=4, period_s=LIGHT_PERIOD_S) as cluster:
 
         def assert_all_are_covered() -> None:

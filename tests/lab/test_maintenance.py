@@ -19,9 +19,10 @@ from lab import images
 from lab.client import cache
 from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
+from tests.golden import unpack_previous
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
-from tests.lab.helpers.releases import RECENT, unpack, wait_for_end_of_refresh
+from tests.lab.helpers.releases import wait_for_end_of_refresh
 from trials.chaos import rollouts
 from trials.cluster import TRIAL_ERRORS
 
@@ -205,11 +206,8 @@ def resume(cluster: Cluster) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("has_quorum", [False, True], ids=["default", "failover-quorum"])
-@pytest.mark.parametrize("release", RECENT)
-def test_old_and_new_agents_fail_over_together_and_roll_back(
-    release: str, has_quorum: bool, tmp_path: Path
-):
-    cluster = Cluster("mixed", tmp_path, charm=unpack(release, tmp_path), nodes=3)
+def test_old_and_new_agents_fail_over_together_and_roll_back(has_quorum: bool, tmp_path: Path):
+    cluster = Cluster("mixed", tmp_path, charm=unpack_previous(tmp_path), nodes=3)
 
     def wait_until_healthy() -> None:
         cluster.until(lambda: cluster.problems(3) + cluster.not_served(), hold_s=3.0)

@@ -10,10 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from tests.golden import unpack_previous
 from tests.lab.clients.helpers.relations import remove_client
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, PORTS, ROOT, Cluster
-from tests.lab.helpers.releases import PREVIOUS, refresh_with_client, unpack
+from tests.lab.helpers.releases import refresh_with_client
 from tests.lab.helpers.removal import remains, remove
 from tests.lab.security.helpers.checks import enable_tls, scrape_problems
 from tests.lab.security.helpers.mutual_tls import (
@@ -30,7 +31,7 @@ from tests.lab.security.helpers.mutual_tls import (
 def released(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three units of the latest release, with certificate files attached and TLS still off."""
     folder = tmp_path_factory.mktemp("released")
-    with Cluster("released", folder, charm=unpack(PREVIOUS, folder)) as cluster:
+    with Cluster("released", folder, charm=unpack_previous(folder)) as cluster:
         cluster.form(3, UNITS_CA.issue("any").write(folder))
         yield cluster
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Rollbacks to releases that lack or refuse what is in use, and the documented recovery."""
+"""Refreshes from the latest release, and rollbacks to it."""
 
 from __future__ import annotations
 
@@ -11,19 +11,18 @@ from typing import Any
 import pytest
 
 import constants as c
+from lab import Model
 from lab.waiting import wait_until_clear
+from tests.golden import unpack_previous
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, Cluster, cli
-from tests.lab.helpers.releases import unpack
-from tests.lab.security.helpers.checks import SWITCH_LIMIT_S
+from trials import sides
 from trials.ca import CertificateAuthority
 from trials.cluster import FORMING_LIMIT_S, ROLL_LIMIT_S
 
 pytestmark = [pytest.mark.long, pytest.mark.real_processes]
 
 JUJU_4: dict[str, Any] = {"juju_version": "4.0.15"}
-OLD = "210abee"
-"""A release without the failover-quorum and tls-auth-clients options."""
 UNITS = [f"{APP}/{number}" for number in range(3)]
 
 
@@ -33,7 +32,7 @@ def not_on_latest_revision(cluster: Cluster) -> list[str]:
     return [str(status)] if is_held else cluster.rolling() + cluster.not_active(len(UNITS))
 
 
-def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_path: Path):
+def test_rollback_and_refresh_keep_data_and_safety_options(tmp_path: Path):
     kept = {"tls-auth-clients": True, "failover-quorum": True}
     with Cluster("back-mutual", tmp_path, period_s=None, **JUJU_4) as cluster:
         model = cluster.model
@@ -49,53 +48,59 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
             command = cli("redis", "--tls", "--insecure", "-a", password, *args)
             return [model.exec(unit, "redis", command).stdout.strip() for unit in UNITS]
 
-        def refresh(charm: Path, config: dict[str, bool]) -> None:
+        def refresh(charm: Path) -> None:
             """Refresh the leader last, so that units run against the other revision's databag."""
             model.elect(UNITS[0])
-            model.refresh(APP, charm, config=config)
+            model.refresh(APP, charm)
             wait_until_clear(lambda: not_on_latest_revision(cluster), ROLL_LIMIT_S, hold_s=3.0)
 
         quorum.wait_until_in_effect(cluster)
         assert "PONG" not in replies("PING")
         assert "OK" in replies(*certificate, "SET", "order", "paid")
 
-        refresh(unpack(OLD, tmp_path), {})
-        assert replies("GET", "order") == ["paid"] * len(UNITS)
-
-        refresh(ROOT, {"tls-auth-clients": True})
-        wait_until_clear(
-            lambda: [each for each in replies("PING") if each == "PONG"], SWITCH_LIMIT_S
-        )
-        model.config(APP, {"failover-quorum": True})
-        quorum.wait_until_in_effect(cluster)
-        assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
+        for charm in (unpack_previous(tmp_path), ROOT):
+            refresh(charm)
+            quorum.wait_until_in_effect(cluster)
+            assert "PONG" not in replies("PING")
+            assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
         assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
 
 
-def test_short_passwords_keep_working_after_rollback_that_refuses_them(tmp_path: Path):
-    logins = {"default": "Xk3vB9qLm2", "shop": "eight-88"}
-    cluster = Cluster("back-short", tmp_path, period_s=None)
-    model, unit = cluster.model, UNITS[0]
-
-    def problems(current: str, text: str) -> list[str]:
-        if mismatch := cluster.status_mismatch(APP, current, text):
-            return mismatch
-        commands = (cli("redis", "--user", u, "--pass", p, "GET", "x") for u, p in logins.items())
-        replies = [model.exec(unit, "redis", command).stdout.strip() for command in commands]
-        return cluster.rolling() + [f"GET: {each}" for each in replies if each != "kept"]
-
+def test_standby_replicates_through_refresh_and_is_promoted(tmp_path: Path):
+    """Only the standby is refreshed; the source keeps the released charm."""
+    released, model = unpack_previous(tmp_path), Model("released-standby")
+    writers = sides.SideWriters(model, tmp_path)
     try:
-        cluster.form(1)
-        assert cluster.ask(unit, "redis", "SET x kept") == ["OK"]
-        cluster.set_secret("system-users", {"default": logins["default"]})
-        cluster.set_secret("users", {"acl": f"user shop on >{logins['shop']} ~* +get"})
-        wait_until_clear(lambda: problems("active", ""), LIMIT_S)
-        assert model.run(unit, "status").results["short-passwords"].endswith("default, shop")
+        main = sides.Application(model, "main").deploy(3, charm=released)
+        standby = sides.Application(model, "standby").deploy(3, charm=released)
 
-        model.refresh(APP, unpack("edbb934", tmp_path))
-        wait_until_clear(lambda: problems("blocked", "default is shorter than 12"), LIMIT_S)
-        model.refresh(APP, ROOT)
-        wait_until_clear(lambda: problems("active", ""), LIMIT_S)
-        assert model.run(unit, "status").results["short-passwords"].endswith("default, shop")
+        def until_replicated() -> None:
+            writers.until_served("main")
+            for unit in standby.units():
+                wait_until_clear(
+                    lambda unit=unit: writers.lost(standby.redis(unit)), sides.LIMIT_S
+                )
+
+        main.until_serving()
+        main.service.fill(2)
+        writers.start("main", main.service)
+        standby.set_source(main.run("get-follower-credentials"))
+        until_replicated()
+        standby.until_active()
+        writers.start("standby", standby.service)
+
+        model.refresh(standby.app, ROOT)
+        standby.until_standby()
+        until_replicated()
+        assert writers.order() == ["main"]
+
+        assert standby.run("promote-to-primary")["lost"] == "nothing"
+        writers.until_served("standby")
+        standby.until_serving()
+        assert writers.lost(standby.service) == []
+        assert standby.service.checksum() == main.service.checksum()
+        assert writers.order() == ["main", "standby"]
+        assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
     finally:
-        cluster.destroy()
+        writers.stop()
+        model.destroy()

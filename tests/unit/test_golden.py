@@ -19,15 +19,20 @@ from ops import testing
 
 import constants as c
 from core.acl_policy.acl import passwords_in
+from tests.golden import RELEASES
 from tests.golden.backups import RESTORE_TESTS
 from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
 from tests.unit.support.node_users import FakeUsers, content
 from tests.unit.support.sweeps import sampled
 
 GOLDEN = Path(__file__).parents[1] / "golden"
-RECORDS = {f"{path.parent.name}/{path.stem}": path for path in sorted(GOLDEN.glob("*/*.yaml"))}
+RECORDS = {
+    f"{path.parent.name}/{path.stem}": path
+    for each in RELEASES
+    for path in sorted(GOLDEN.glob(f"{each}/*.yaml"))
+}
 SAMPLE = {path.stem: name for name, path in RECORDS.items()}.values()
-"""Each scenario from one release; the other recordings are marked ``extended``."""
+"""Each scenario from the latest release; the other recordings are marked ``extended``."""
 STANDBYS = {path.parts[-3]: path for path in sorted(GOLDEN.glob("*/standby/state.yaml"))}
 PEERS = "redis-peers:"
 CREDENTIALS = "credentials"
@@ -51,12 +56,16 @@ REASONS = {
     "*/alert_rules": "each revision publishes its own",
     "*/certificate_signing_requests": "a second request adds the primary and replica Services",
     "*/peers/one-name is gone": "these tests have no Kubernetes API",
-    "07fed81/chosen-passwords/credentials/operator-password": SEALED,
-    "07fed81/chosen-passwords/credentials/replication-password": SEALED,
-    "07fed81/chosen-passwords/users.acl/operator": SEALED,
-    "07fed81/chosen-passwords/users.acl/replication": SEALED,
-    "07fed81/chosen-passwords/redis.conf/masterauth": SEALED,
-    "07fed81/chosen-passwords/*serial": "the passwords have changed",
+    **{
+        f"{release}/chosen-passwords/{fact}": SEALED
+        for release in ("2635fe8", "07fed81")
+        for fact in (
+            *("credentials/operator-password", "credentials/replication-password"),
+            *("users.acl/operator", "users.acl/replication", "redis.conf/masterauth", "*serial"),
+        )
+    },
+    "2635fe8/*/rights/sentinel": "a Sentinel may also send FAILOVER",
+    "2635fe8/*/rights/exporter": "the exporter reads neither the settings nor the slow log",
 }
 """Expected differences from the recordings, as ``RELEASE/SCENARIO/FACT`` patterns with reasons."""
 
@@ -223,14 +232,14 @@ def facts(
     secrets: Iterable[testing.Secret],
 ) -> dict[str, str]:
     """Return the values that a refresh must preserve, keyed like ``redis.conf/databases``."""
-    records = ("options", "all-options")
+    records = ("all-options", "options")
     found = {
         "redis.conf": settings(conf),
         "users.acl": {name: password for name, password, _ in users(acl)},
         "rights": {name: rights for name, _, rights in users(acl)},
         "peers": {key: text for key, text in peers.items() if key not in records},
-        # Compare options individually, since newer releases record more of them.
-        **{key: json.loads(peers.get(key, "{}")) for key in records},
+        # Compare options individually, whichever record has them.
+        "options": {k: v for key in records for k, v in json.loads(peers.get(key, "{}")).items()},
         **{str(secret.label): content(secret) for secret in secrets},
     }
     for number, each in related.items():

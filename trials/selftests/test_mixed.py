@@ -86,7 +86,7 @@ def test_round_excuses_only_documented_losses(plan, isolates_primary, may_lose):
         (DEFAULT, "refresh", "cut", (SLOW_SYNC, NEARLY_FULL)),
         (DEFAULT, "rotate", "kill-pod", (SLOW_SYNC, NEARLY_FULL)),
         (DEFAULT, "rotate", "elect", (NEARLY_FULL,)),
-        (DEFAULT, "rollback", "kill-pod", ()),
+        (DEFAULT, "rollback", "cut", (SLOW_SYNC, NEARLY_FULL)),
         (replace(DEFAULT, units=1), "refresh", "cut", (NEARLY_FULL,)),
         (CACHE, "refresh", "cut", (NEARLY_FULL,)),
         (replace(CACHE, trust=True), "refresh", "cut", (SLOW_SYNC, NEARLY_FULL)),

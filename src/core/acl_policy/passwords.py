@@ -10,7 +10,8 @@ from collections.abc import Mapping
 from msgspec.structs import asdict
 
 import messages
-from constants import OPERATOR_SECRET_KEY, REDIS
+from constants import REDIS
+from core import migrations
 from core.acl_policy import acl, acl_rules
 from core.acl_policy.acl import (
     MAX_LENGTH,
@@ -46,13 +47,9 @@ def generate(kept: Mapping[str, str]) -> Credentials:
     )
 
 
-def parse(content: Mapping[str, str]) -> Credentials:
-    """Parse the content of the credentials secret.
-
-    A secret that predates charm version 1 may lack some passwords. Each missing password is
-    derived from the HMAC key in ``seal``, so that all units compute the same value. If ``seal`` is
-    missing too, the password of the ``operator`` user serves as the HMAC key.
-    """
+def parse(stored: Mapping[str, str]) -> Credentials:
+    """Parse the content of the credentials secret."""
+    content = migrations.credentials(stored)
     relation_users = [
         User(
             name=row["name"],
@@ -77,16 +74,13 @@ def parse(content: Mapping[str, str]) -> Credentials:
         anonymous = AnonymousAccess(acl.REDIS_CLIENT_RULES if row["rights"] else "", row["since"])
     users = (*TABLE, *relation_users)
     names = {user.rotation_key: user.name for user in users}
-    seal = content.get("seal", content[OPERATOR_SECRET_KEY])
 
     def others(key: str) -> dict[str, str]:
         return {names[n]: text for n, text in json.loads(content.get(key, "{}")).items()}
 
     return Credentials(
-        passwords={
-            user.name: content.get(user.key) or acl.keyed_digest(seal, user.key) for user in users
-        },
-        seal=seal,
+        passwords={user.name: content[user.key] for user in users},
+        seal=content["seal"],
         serial=int(content.get("serial", "1")),
         next=others("next"),
         previous=others("previous") | others(_CHOSEN_PREVIOUS),

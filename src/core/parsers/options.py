@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 
 import constants as c
 import messages
+from core import migrations
 from core.parsers import metrics_keys, schedule
 from core.parsers.metrics_keys import Key
 from core.values import exposure
@@ -350,14 +351,11 @@ class Options:
     def record_changes(self, app_data: Callable[[str], str]) -> dict[str, str]:
         """Return the peer databag entries that the leader has to update."""
         values = {name: self[name] for name, option in OPTIONS.items() if option.is_recorded}
-        records = {
-            c.OPTIONS_KEY: {name: text for name, text in values.items() if OPTIONS[name].check},
-            # Keep options that this revision does not know. During a rollback, the units that
-            # still run the newer revision need them.
-            c.ALL_OPTIONS_KEY: json.loads(app_data(c.ALL_OPTIONS_KEY) or "{}") | values,
-        }
-        texts = {key: json.dumps(record, sort_keys=True) for key, record in records.items()}
-        return {key: text for key, text in texts.items() if text != app_data(key)}
+        # Keep options that this revision does not know. During a rollback, the units that still
+        # run the newer revision need them.
+        text = json.dumps(migrations.options(app_data) | values, sort_keys=True)
+        changes = {} if text == app_data(c.OPTIONS_KEY) else {c.OPTIONS_KEY: text}
+        return migrations.peer_changes(app_data) | changes
 
 
 def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:

@@ -105,7 +105,7 @@ def request(
 
 
 def without_reserved_settings(setup: Setup) -> Setup:
-    """Return the setup without reserved settings, some of which charm version 6 accepted."""
+    """Return a recorded setup without the settings that ``redis-conf`` may not contain."""
     kept = (each for each in setup.settings if not _reserved_setting_errors([each.name]))
     return replace(setup, settings=tuple(kept))
 

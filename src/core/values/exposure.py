@@ -11,7 +11,7 @@ from typing import Annotated
 from msgspec import Meta
 
 from constants import QUOTES
-from core.values.base import Address, AgentReport, Record, Value, replace
+from core.values.base import Address, AgentReport, Record, Value
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """The Service type for each value of ``expose-external``."""
@@ -116,9 +116,8 @@ class ExposureRecord(Record):
     replicas: tuple[str, ...] = ()
     names: tuple[str, ...] = ()
     """The current and recent external hostnames, for certificate SANs."""
-    annotations: Annotations | None = {}
-    """The load balancer annotations of each Service. None if charm version 4, which did
-    not store annotations, wrote this record."""
+    annotations: Annotations = {}
+    """The load balancer annotations of each Service."""
     is_primary_only: bool = False
     needs_tls: bool = False
     """TLS has been on while the Services were exposed. While this flag is set, Redis keeps TLS on
@@ -127,12 +126,6 @@ class ExposureRecord(Record):
     @property
     def may_be_open(self) -> bool:
         return bool(self.type) or self.is_closing
-
-    @classmethod
-    def decode(cls, text: str) -> "ExposureRecord":
-        record = super().decode(text)
-        is_old = record.type == "LoadBalancer" and "annotations" not in json.loads(text)
-        return replace(record, annotations=None) if is_old else record
 
 
 class ExternalServices(Value, rename="camel"):

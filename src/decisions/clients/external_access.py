@@ -35,7 +35,7 @@ def services(state: ClusterState) -> ExternalServices | None:
     record = state.exposure.record
     if not state.is_leader or state.is_leaving:
         return None
-    if not (record.may_be_open and state.exposure.is_committed) or record.annotations is None:
+    if not (record.may_be_open and state.exposure.is_committed):
         return None
     primary = record.annotations.get(exposure.PRIMARY, {})
     replicas = record.annotations.get(exposure.REPLICAS, {})
@@ -56,18 +56,6 @@ def _report(state: ClusterState) -> ExternalReport | None:
     return report if wanted and report and report.id == wanted.id else None
 
 
-def record_steps(state: ClusterState) -> Iterator[Step]:
-    """Add the load balancer annotations to an ``ExposureRecord`` from charm version 4.
-
-    The annotations are copied from the option values saved in the peer databag, so this function
-    must run before the leader overwrites those values.
-    """
-    record = state.exposure.record
-    if state.is_leader and not state.is_leaving and record.annotations is None:
-        annotations = exposure.configured_annotations(state.config.recorded)
-        yield SetAppData(c.EXPOSURE_KEY, replace(record, annotations=annotations).encode())
-
-
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     """Publish whether the pod agent of this unit may create Services."""
     wanted = services(state)
@@ -81,8 +69,6 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     if not state.is_active_leader:
-        return
-    if state.exposure.record.annotations is None:
         return
     record = _next_record(state)
     if record != state.exposure.record:

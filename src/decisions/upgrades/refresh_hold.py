@@ -130,8 +130,7 @@ def _rollback_hint(state: ClusterState, refresh: Refresh) -> str:
         return messages.TO_UNDO
     if state.host in _old_hosts(state, refresh):
         return messages.ROLLBACK_IN_ACTION.format(unit=state.unit(state.host))
-    # The old units may run no actions, or charm version 6 or older, whose status action lacks the
-    # command. The status of the lowest one has it in either case.
+    # The old units may run no actions, but the status of the lowest one has the command.
     return messages.ROLLBACK_IN_YAML
 
 

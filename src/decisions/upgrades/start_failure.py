@@ -43,10 +43,7 @@ def _cause(state: ClusterState) -> str:
 
 
 def app_status(state: ClusterState) -> tuple[str, ...]:
-    # Ignore hosts whose servers respond. After a rollback, charm versions up to 4 do not
-    # clear the failure from the unit's databag.
-    failed = state.start_failures.keys() - (state.redis.keys() & state.sentinels.keys())
-    host = next((each for each in reversed(state.planned) if each in failed), None)
+    host = next((each for each in reversed(state.planned) if each in state.start_failures), None)
     if host is None:
         return ()
     unit, cause = state.unit(host), state.start_failures[host]

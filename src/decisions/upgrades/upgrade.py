@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
+from core import migrations
 from core.state import ClusterState
 from core.steps import SetAppData, SetUnitData, Step
 from core.values.maintenance import Phase
@@ -112,6 +113,19 @@ def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
 def _started_hosts(state: ClusterState) -> tuple[str, ...]:
     """Return the hosts in the peer relation. Units that join later start with the latest charm."""
     return tuple(host for host in state.planned if host not in state.not_joined)
+
+
+def old_peers_status(state: ClusterState) -> str | None:
+    """Name the units whose charm is too old to run beside this one."""
+    view = state.rollout
+    # The previous charm keeps its passwords in the databag, and publishes no version either.
+    if not view.own or _is_new(state) or state.passwords.are_in_databag:
+        return None
+    old = [
+        h for h in _started_hosts(state) if h != state.host and migrations.is_too_old(view.of(h))
+    ]
+    text = messages.OLD_PEERS.format(units=state.units(old), number=migrations.OLDEST_PEER)
+    return text if old else None
 
 
 def status(state: ClusterState) -> str | None:

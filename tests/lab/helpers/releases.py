@@ -1,27 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The released charms in ``tests/golden``."""
+"""Refreshes of a whole application."""
 
-import tarfile
 import time
-from pathlib import Path
 
 from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
 from trials.clients import topology
-
-CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
-RECENT = ("edbb934", "a0010b2")
-"""The latest releases, oldest first. They support ``failover-quorum`` and a paused refresh."""
-PREVIOUS = RECENT[-1]
-"""The latest release. ``make test`` refreshes from it, and long tests from the older ones."""
-
-
-def unpack(release: str, folder: Path) -> Path:
-    with tarfile.open(CHARMS[release]) as archive:
-        archive.extractall(folder / "charm")
-    return folder / "charm"
 
 
 def wait_for_end_of_refresh(cluster: Cluster) -> None:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import re
-import tarfile
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -25,9 +24,9 @@ from core.values.access import ClientPolicy
 from core.values.exposure import ExposureRecord
 from core.values.failover_quorum import Activation
 from core.values.server_setup import Setup
+from tests.golden import unpack_previous
 from tests.unit.support.juju import APP, DECLARED, Juju
 
-ROOT = Path(__file__).parents[3]
 OPTIONS = DECLARED["config"]["options"]
 DEFAULTS = {name: option.get("default") for name, option in OPTIONS.items()}
 SECRETS = {name for name, option in OPTIONS.items() if option["type"] == "secret"}
@@ -116,22 +115,21 @@ def test_option_unknown_to_older_revision_keeps_its_value(
         assert rollback.options_in_use() == chosen, dropped
 
 
-def test_option_values_survive_when_leader_runs_any_older_release(
-    rollback: Rollback, chosen: Mapping[str, str]
+def test_option_values_survive_when_leader_runs_previous_release(
+    rollback: Rollback, chosen: Mapping[str, str], tmp_path: Path
 ):
-    """This test also fails if all the options that a release lacks are of type secret.
+    """This test also fails if all the options that the release lacks are of type secret.
 
     The charm could not tell a rollback to that release from the operator resetting those options.
     """
-    releases, data = sorted(ROOT.glob("tests/golden/*/charm.tar.xz")), rollback.juju.app_data
-    assert releases
-    for release in releases:
-        with tarfile.open(release) as archive:
-            known = yaml.safe_load(archive.extractfile("config.yaml"))["options"]
-        record = {k: v for k, v in json.loads(data[c.OPTIONS_KEY]).items() if k in known}
-        rollback.juju.app_data = data | {c.OPTIONS_KEY: json.dumps(record)}
-        rollback.dropped = OPTIONS.keys() - known.keys()
-        assert rollback.options_in_use() == chosen, release
+    known = yaml.safe_load((unpack_previous(tmp_path) / "config.yaml").read_text())["options"]
+    recorded = json.loads(rollback.juju.app_data[c.OPTIONS_KEY])
+    # That leader adds its second record.
+    rollback.juju.app_data["options"] = json.dumps(
+        {k: recorded[k] for k in recorded.keys() & known}
+    )
+    rollback.dropped = OPTIONS.keys() - known.keys()
+    assert rollback.options_in_use() == chosen
 
 
 def test_reset_secret_option_is_not_kept(rollback: Rollback, chosen: Mapping[str, str]):
@@ -139,11 +137,10 @@ def test_reset_secret_option_is_not_kept(rollback: Rollback, chosen: Mapping[str
     assert rollback.options_in_use() == {**chosen, **dict.fromkeys(SECRETS, "")}
 
 
-def test_safety_options_are_recovered_from_peer_data_of_older_release(
-    juju: Juju, rollback: Rollback
-):
-    del juju.app_data[c.ALL_OPTIONS_KEY]
+def test_safety_options_are_recovered_from_peer_data_of_format_5(juju: Juju, rollback: Rollback):
+    del juju.app_data[c.OPTIONS_KEY]
     juju.app_data |= {
+        "options": '{"timeout": "0"}',
         c.QUORUM_KEY: Activation(1, True).encode(),
         c.CLIENT_AUTH_KEY: ClientPolicy(True).encode(),
         c.EXPOSURE_KEY: ExposureRecord("NodePort", is_primary_only=True).encode(),
@@ -154,9 +151,9 @@ def test_safety_options_are_recovered_from_peer_data_of_older_release(
 
 
 def test_options_of_newer_revision_stay_recorded(juju: Juju):
-    juju.app_data[c.ALL_OPTIONS_KEY] = '{"later": "true"}'
+    juju.app_data[c.OPTIONS_KEY] = '{"later": "true"}'
     juju.update_status(0)
-    assert json.loads(juju.app_data[c.ALL_OPTIONS_KEY]).keys() > {"later", "enable-tls"}
+    assert json.loads(juju.app_data[c.OPTIONS_KEY]).keys() > {"later", "enable-tls"}
 
 
 def test_rejected_redis_conf_is_not_recorded(juju: Juju):
@@ -220,7 +217,7 @@ def test_refresh_ignores_stale_failover_quorum_state_left_by_rollback(juju: Juju
     assert is_enforced()
 
 
-def test_lines_that_repeat_own_values_leave_nothing_for_an_older_revision(juju: Juju):
+def test_lines_that_repeat_own_values_are_not_recorded(juju: Juju):
     juju.config = {"timeout": 60, "redis-conf": "lazyfree-lazy-eviction yes\ntimeout 60"}
     assert juju.update_status(0).app_status.name == "active"
     assert "lazyfree" not in repr(juju.app_data)

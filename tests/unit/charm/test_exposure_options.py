@@ -139,7 +139,7 @@ def test_load_balancer_merges_shared_and_own_annotations(juju: Juju, specs: list
 
 
 def store_as_released(juju: Juju) -> dict:
-    """Write the peer data stored by the first release that had ``expose-external``."""
+    """Write the peer data of format 4, which has no annotations."""
     stored = {
         "is_closing": False,
         "names": ["203.0.113.1", "203.0.113.2"],

@@ -68,13 +68,7 @@ def test_unit_publishes_what_its_redis_does():
         ]
 
 
-def test_record_that_has_outlasted_a_rollback_opens_nothing():
-    stale = with_clients(CLOSED, has_plain_port=True)
-    mutual = replace(stale, tls=replace(stale.tls, clients=MUTUAL))
-    for state in (with_clients(stale, without_tls=frozenset()), mutual):
-        assert state.plain_port == 0
-        assert of_kind(tuple(plain_port.unit_steps(state)), SetRedis) == []
-    # An open port is closed only after the leader has moved its clients.
+def test_open_port_is_closed_only_after_the_leader_has_moved_its_clients():
     assert list(plain_port.unit_steps(with_clients(LISTENING, without_tls=frozenset()))) == []
 
 
@@ -100,7 +94,7 @@ def test_named_client_gets_the_port_without_tls_or_sentinels_and_others_do_not()
 
 def test_named_client_is_told_nothing_until_every_unit_listens():
     late = with_clients(LISTENING, plain_listeners=frozenset({H0, H1}))
-    # After a rollback, the units' records are outdated.
+    # A unit's record may be outdated.
     for state in (CLOSED, late, with_port(LISTENING, 0)):
         assert replies(state) == []
         forum = with_clients(state, related=(Client(id=2, app="flask"),))

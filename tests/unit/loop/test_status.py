@@ -250,6 +250,10 @@ BOTH["active"] = [
 UNIT: Table = {}
 """Statuses of the unit."""
 UNIT["blocked"] = [
+    (
+        "A charm older than version 8 runs on redis-k8s/1: refresh to version 8 first",
+        replace(at_rest(2), rollout=RolloutView("9+new", "7+old", {H0: "9+new"})),
+    ),
     (BAD_CONF, replace(at_rest(), setup=SetupView(None, problem=BAD_CONF))),
     (
         "Attach a different redis-image: the image of container redis has no awk; no redis-cli "
@@ -878,8 +882,6 @@ APPLICATION["active"] = [
     (
         "",
         with_redis(at_rest(), h1=replica(H0, persists=False, is_full=True)),
-        # The unit recovered on an older release, which does not clear the failure key.
-        replace(at_rest(), start_failures={H2: "why"}),
         # A departing unit is not part of the TLS rollout.
         replace(at_rest(), leaving=frozenset({"gone"}), tls=ALL_PLAIN),
     ),

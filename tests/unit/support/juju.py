@@ -58,7 +58,7 @@ PASSWORDS = {
 MEMORY_BYTES = 2**30
 WITHOUT_SERVICE = messages.POD_HOST.format(reason="no service account")
 """The application's status with a client, since these tests have no Kubernetes API by default."""
-CHARM = "0123456789ab"
+CHARM = "9+0123456789ab"
 """The charm version that units run by default."""
 
 

@@ -3,7 +3,6 @@
 
 """The operator's commands. Each returns after its last Juju command, before recovery."""
 
-import random
 import tarfile
 import time
 from collections.abc import Callable, Sequence
@@ -23,8 +22,6 @@ from trials.clients import checker
 from trials.clients.writer import Write
 from trials.cluster import APP, ROOT
 
-RELEASES = ("edbb934", "a0010b2")
-"""The releases in ``tests/golden`` to which a round may roll back."""
 RESTART_SETTING = "tcp-backlog 600"
 """A line of redis.conf that needs a rolling restart."""
 LIMIT_S = 300.0
@@ -112,10 +109,9 @@ def run(
         _run_action(deployment, injector, "restore", backup.params)
     else:
         if plan.command == "rollback":
-            # The plan follows from the trial's seed, so a repeated round has the same release.
-            _roll_back(deployment, injector, random.Random(plan.at_s).choice(RELEASES))
+            _roll_back(deployment, injector)
         injector.log("refresh to this revision")
-        # Juju has forgotten the options that a release lacks.
+        # Juju has forgotten the options that the release lacks.
         model.refresh(APP, deployment.charm, config=plan.before.options)
 
 
@@ -152,11 +148,12 @@ def _run_action(
     injector.log(f"{action} {result.status}: {result.message or result.results}")
 
 
-def _roll_back(deployment: Deployment, injector: Injector, release: str) -> None:
-    charm = deployment.folder / release
-    with tarfile.open(ROOT / "tests/golden" / release / "charm.tar.xz") as archive:
+def _roll_back(deployment: Deployment, injector: Injector) -> None:
+    charm = deployment.folder / "released"
+    (source,) = ROOT.glob("tests/golden/*/charm.tar.xz")
+    with tarfile.open(source) as archive:
         archive.extractall(charm)
-    injector.log(f"roll back to {release}")
+    injector.log(f"roll back to {source.parent.name}")
     deployment.model.refresh(APP, charm)
     units = deployment.configuration.units
     wait_until_clear(

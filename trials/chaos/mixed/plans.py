@@ -115,16 +115,13 @@ class Operation:
     @property
     def possible_conditions(self) -> tuple[str, ...]:
         """The conditions that affect this round, and under which its guarantees hold."""
-        # The previous releases handle neither.
-        if self.command == "rollback":
-            return ()
-        reloads = self.command in ("units", "redis-conf", "refresh", "restore") or self.has(
-            *_CRASHES, "delete-pod"
-        )
+        refreshes = self.command in ("refresh", "rollback")
+        restarts = refreshes or self.command in ("units", "redis-conf", "restore")
+        reloads = restarts or self.has(*_CRASHES, "delete-pod")
         has_replica = max(self.before.units, self.during.units) > 1
         # Without trust a refresh does not wait for a sync, and a cache has no other copy.
         is_cache = self.before.persistence == "none"
-        loses_cache = is_cache and self.command == "refresh" and not self.before.trust
+        loses_cache = is_cache and refreshes and not self.before.trust
         is_slow = reloads and has_replica and not loses_cache
         return (SLOW_SYNC, NEARLY_FULL) if is_slow else (NEARLY_FULL,)
 
@@ -143,8 +140,8 @@ def draw(seed: int, deployment: int, number: int, configuration: Configuration) 
     weights = dict(_WEIGHTS)
     faults: list[Event] = []
     for _ in range(rng.randint(1, 2)):
-        # The previous release does not handle shortages, and two at once hide each other.
-        if command == "rollback" or any(each.verb in SHORTAGES for each in faults):
+        # Two shortages at once hide each other.
+        if any(each.verb in SHORTAGES for each in faults):
             weights |= dict.fromkeys(SHORTAGES, 0)
         (verb,) = rng.choices(list(weights), list(weights.values()))
         target = rng.choice(("primary", "primary", "leader", "any"))

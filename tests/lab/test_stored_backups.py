@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Compatibility with each release in ``tests/golden``: refresh, backups and timelines."""
+"""The backups and timelines of each release in ``tests/golden`` are listed and restored."""
 
 from __future__ import annotations
 
@@ -11,69 +11,15 @@ from pathlib import Path
 
 import pytest
 
-from lab import Model
 from lab.waiting import wait_until_clear
 from tests.golden import backups
-from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
-from tests.lab.helpers.releases import CHARMS, PREVIOUS, refresh_with_client, unpack
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store, pitr, sides
 
 pytestmark = pytest.mark.extended
 
 
-WITH_STANDBY = [name for name, path in CHARMS.items() if path.with_name("standby").exists()]
 UNIT = f"{APP}/0"
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("release", [name for name in CHARMS if name != PREVIOUS])
-def test_refresh_keeps_writes_and_passwords(release: str, tmp_path: Path):
-    """test_refresh_tls_and_removal.py starts from the latest release."""
-    with Cluster("released", tmp_path, charm=unpack(release, tmp_path)) as cluster:
-        cluster.form(3)
-        refresh_with_client(cluster)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("release", WITH_STANDBY)
-def test_standby_replicates_through_refresh_and_is_promoted(release: str, tmp_path: Path):
-    """Only the standby is refreshed; the source keeps the released charm."""
-    released, model = unpack(release, tmp_path), Model("released-standby")
-    writers = sides.SideWriters(model, tmp_path)
-    try:
-        main = sides.Application(model, "main").deploy(3, charm=released)
-        standby = sides.Application(model, "standby").deploy(3, charm=released)
-
-        def until_replicated() -> None:
-            writers.until_served("main")
-            for unit in standby.units():
-                wait_until_clear(
-                    lambda unit=unit: writers.lost(standby.redis(unit)), sides.LIMIT_S
-                )
-
-        main.until_serving()
-        main.service.fill(2)
-        writers.start("main", main.service)
-        standby.set_source(main.run("get-follower-credentials"))
-        until_replicated()
-        standby.until_active()
-        writers.start("standby", standby.service)
-
-        model.refresh(standby.app, ROOT)
-        standby.until_standby()
-        until_replicated()
-        assert writers.order() == ["main"]
-
-        assert standby.run("promote-to-primary")["lost"] == "nothing"
-        writers.until_served("standby")
-        standby.until_serving()
-        assert writers.lost(standby.service) == []
-        assert standby.service.checksum() == main.service.checksum()
-        assert writers.order() == ["main", "standby"]
-        assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
-    finally:
-        writers.stop()
-        model.destroy()
 
 
 def list_and_restore(cluster: Cluster, file: Path) -> None:
