@@ -3,6 +3,7 @@
 
 """This unit's request on the ``certificates`` relation, and the provider's response."""
 
+import logging
 import textwrap
 from collections.abc import Callable, Iterable
 from datetime import datetime, timezone
@@ -17,8 +18,11 @@ from charmlibs.interfaces.tls_certificates import (
 
 import messages
 from constants import CERTIFICATES_RELATION
+from context.peers import is_owner_dying
 from core.values.access import is_ip_address
 from core.values.base import Hidden, Value
+
+logger = logging.getLogger(__name__)
 
 _LONGEST_COMMON_NAME = 64
 _LONGEST_REASON = 300
@@ -54,6 +58,19 @@ def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestA
     return CertificateRequestAttributes(common_name, sans_dns=names - addresses, sans_ip=addresses)
 
 
+class _Library(TLSCertificatesRequiresV4):
+    """The TLS library, for a unit whose removal may begin during the hook."""
+
+    def _configure(self, _: ops.EventBase | None = None) -> None:
+        # Every secret that the library adds is added here. It has no public way to handle errors.
+        try:
+            super()._configure(_)
+        except ops.ModelError as e:
+            if not is_owner_dying(str(e)):
+                raise
+            logger.info("This unit is being removed, and needs no certificate: %s", e)
+
+
 class CertificateRequest(ops.Object):
     """Publishes and renews this unit's certificate signing request."""
 
@@ -73,7 +90,7 @@ class CertificateRequest(ops.Object):
         self._wanted = attributes(charm.app.name, host, extra)
         self._extra = extra
         self._kept_key = kept_key
-        self._library = TLSCertificatesRequiresV4(
+        self._library = _Library(
             charm,
             CERTIFICATES_RELATION,
             certificate_requests=lambda _: self._requests(),

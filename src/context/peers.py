@@ -100,8 +100,15 @@ def translate_secret_errors() -> Iterator[None]:
         raise
     except (ops.ModelError, hookcmds.Error) as e:
         reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
+        if is_owner_dying(reason):
+            raise SecretError(reason.strip()) from e
         text = messages.REFUSED_SECRET.format(reason=reason.strip().removeprefix("ERROR "))
         raise SecretRefusedError(text) from e
+
+
+def is_owner_dying(error: str) -> bool:
+    """Whether Juju refused a new secret because this unit's removal began during the hook."""
+    return "which is not alive" in error
 
 
 class Revision(enum.Enum):

@@ -76,22 +76,23 @@ def test_departing_unit_does_not_save_new_certificate(
     calls = refuse(monkeypatch, ops.Unit, "add_secret", NO_SECRET)
     juju.config_changed(2, resources=files)
     assert calls == []
-    juju.config_changed(1, resources=files)
+    # The removal begins after the hook has read goal-state.
+    assert juju.config_changed(1, resources=files).unit_status.name != "blocked"
     assert calls
 
 
 def test_tls_library_saves_nothing_on_departing_unit(juju: Juju, monkeypatch: pytest.MonkeyPatch):
-    """Juju retries a hook that has failed because the unit began to die during it."""
-
-    def relation_changed() -> None:
+    def relation_changed() -> testing.State:
         relations = {*juju.state(0).relations, PROVIDER}
-        juju.run(0, lambda on, _: on.relation_changed(PROVIDER), relations=relations)
+        return juju.run(0, lambda on, _: on.relation_changed(PROVIDER), relations=relations)
 
-    refuse(monkeypatch, ops.Unit, "add_secret", NO_SECRET)
-    with pytest.raises(testing.errors.UncaughtCharmError, match="not alive"):
-        relation_changed()
+    # The removal begins after the hook has read goal-state.
+    calls = refuse(monkeypatch, ops.Unit, "add_secret", NO_SECRET)
+    assert relation_changed().unit_status.name == "active"
+    assert len(calls) == 1
     juju.dying = {0, 1, 2}
     relation_changed()
+    assert len(calls) == 1
 
 
 @pytest.mark.parametrize(("dying", "ports"), [(set(), 3), ({0, 1, 2}, 0)])
