@@ -246,13 +246,12 @@ class RedisK8sCharm(ops.CharmBase):
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:
         state = self._hook.state
-        # Leave the application status unchanged while this pod restarts. The pod agent has stopped
-        # reporting refresh progress, so a new status would not mention that a refresh is paused.
-        if (
-            state
-            and not self._has_left_peers()
-            and (state.is_leaving or not state.is_pod_stopping)
-        ):
+        if state is None or self._has_left_peers():
+            return
+        if state.stopping and not state.is_leaving:
+            if left := status.after_leader_stops(state, self.app.status):
+                event.add_status(left)
+        else:
             for each in reconciler.current_statuses(self._hook, status.app_statuses):
                 event.add_status(each)
 

@@ -77,7 +77,7 @@ PASSWORD_BY_HAND = (
     "The password of {users} was changed on this unit only: use the system-users option, or run "
     "rotate-passwords"
 )
-HANDOVER_FAILED = "Switchover failed: {reason}"
+HANDOVER_FAILED = "Cannot move the primary to another unit: {reason}"
 
 SECRET_NOT_THERE = "{option}: secret not found"
 SECRET_NOT_GRANTED = "{option}: the secret is not granted: juju grant-secret NAME {app}"
@@ -147,6 +147,7 @@ SOURCE_BAD_TEXT = "replicate-from: {key} must be UTF-8 of at most {most} charact
 SOURCE_TOO_MANY = "replicate-from: {key} has more than {most} addresses"
 SOURCE_TOO_LARGE = "replicate-from: the secret is larger than {most} KiB"
 BAD_SETTING = "{option} cannot be {value}: set it to {valid_values}"
+BAD_ENTRY = "{option} cannot have {value}: set it to {valid_values}"
 NAME_STAYS = "primary-name cannot change after deployment: set it back to {name}"
 RESTART_ALONE = (
     "Add a unit to apply {options}: restarting Redis would lose the only copy of the data"
@@ -195,6 +196,10 @@ MANY_CLIENTS = (
     "timeout for idle ones"
 )
 REFUSED_SETTING = "Redis rejected an option: {reason}"
+TOO_MANY_CLIENTS = (
+    "maxclients cannot be {value} with this limit of open files: set it to {most} or less"
+)
+TOO_FEW_FILES = "Redis may open too few files for any maxclients: raise the limit on its node"
 MODULE_STAYS = "Cannot disable a module, so add it to modules again: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
 NO_FILES = "Not enough certificates found: attach {files} or relate certificates"
@@ -220,17 +225,17 @@ CLIENT_CA_TOO_LARGE = "tls-client-ca: tls-ca is larger than {most} KiB: keep onl
 HAS_EXPIRED = "{name} expired on {date}: {subject}"
 NOT_VALID_YET = "{name} is not valid before {date}: {subject}"
 OLD_LIBRARY = (
-    "{apps} uses an old redis library: refresh its charm, or add it to "
+    "{apps} uses an old redis library: use valkey-client, or add it to "
     "applications-without-password"
 )
 OLD_LIBRARY_TLS = (
-    "{apps} uses an old redis library without TLS: refresh its charm, or add it to "
+    "{apps} uses an old redis library without TLS: use valkey-client, or add it to "
     "applications-without-tls"
 )
 PLAIN_PORT_CONFLICTS = "tls-auth-clients conflicts with applications-without-tls: reset one"
 PLAIN_PORT_EXTERNAL = "applications-without-tls needs the Service {app} to be of type ClusterIP"
 OLD_LIBRARY_EXPOSED = (
-    "{apps} uses an old redis library without passwords: refresh its charm, or set "
+    "{apps} uses an old redis library without passwords: use valkey-client, or set "
     "expose-external to false"
 )
 EXPOSE_WHILE_OPEN = (
@@ -279,9 +284,6 @@ NO_UNITS = (
 NO_PEERS = "Waiting for Juju to set up the peer relation"
 NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
 NO_PASSWORDS = "Waiting for Juju to return the secret with the passwords"
-STARTING, ADDING_UNITS = "Starting", "Adding units"
-UNITS_READY = "{change}: {done} of {all} units are ready"
-UNITS_AWAITED = "{change}: waiting for all units to be ready"
 FIRST_START = "Waiting for the first primary to start"
 NO_PRIMARY = "Waiting for the leader to choose a primary"
 ADOPTING = "Adopting the data of another deployment"
@@ -295,7 +297,6 @@ OLD_UNITS_SILENT = (
 NO_CERTIFICATE_FILES = "Waiting for Juju to return the certificate files"
 CLIENT_AWAITED = "Waiting for all units of {apps} to announce their support for passwords"
 SERVICE_AWAITED = "No address for {apps} until Kubernetes updates the Service: {reason}"
-STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings and keys"
 EXPOSE_PENDING = "Waiting for Kubernetes to assign an external address to the Service {service}"
 EXPOSE_FAILED = "Waiting for Kubernetes to update the expose-external Services: {reason}"
 NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"
@@ -359,6 +360,12 @@ LEAVING_WAITS = "Removing unit: {reason}"
 
 # Maintenance: an operation is in progress, and none of the above applies.
 
+STARTING, ADDING_UNITS, RESTARTING_UNITS = "Starting", "Adding units", "Restarting units"
+UNITS_READY = "{change}: {done} of {all} units are ready"
+UNITS_AWAITED = "{change}: waiting for all units to be ready"
+SIZE_AWAITED = "Starting: each pod is replaced once, to get its memory and CPU"
+REMOVING_UNITS = "Removing {units}"
+LEADER_STOPPING = "The pod of the leader {unit} is restarting: see the statuses of the units"
 SOURCE_CHECKED = "Checking {source}"
 SOURCE_PREPARED = "Read-only: preparing to replicate from {source}"
 SOURCE_COPIED = "Read-only: full sync from {source} in progress"
@@ -451,6 +458,8 @@ PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"
 )
 SHARED_NODE = "Most units share one node: run the status action to spread them ({node})"
+STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings and keys"
+LEADER_BLOCKED = "{unit} is blocked: {reason}"
 WHY_LEADER_DEPARTS = "the leader is being removed, and has no access to a store"
 ARCHIVER_STALLED = "Continuous backup is stalled: {reason}"
 BACKUP_GAP = "Continuous backup has a gap before {time}; see list-backups"

@@ -200,8 +200,11 @@ class BackupActions(ops.Object):
             backup_steps.end_jobs(self._hook)
         # Read the report first. Reconciling may start a scheduled job, which overwrites it.
         report = backup_process.latest_report(report.work) or report
+        has_failed = report.state in (JobState.FAILED, JobState.CANCELLED)
+        if has_failed and report.work is Work.RESTORE:
+            backup_process.save_report(replace(report, has_failed_action=True))
         reconcile(self._hook, Routine())
-        if report.state in (JobState.FAILED, JobState.CANCELLED):
+        if has_failed:
             raise ActionError(report.text)
         return report
 

@@ -98,18 +98,18 @@ class RolloutView(Value):
         return self.published.get(host, self.recorded)
 
 
-class NewUnits(Value):
-    """The leader's record of the units that were deployed or added, until all are ready."""
+class ChangedUnits(Value):
+    """The leader's record of the units that a planned change works on."""
 
     hosts: tuple[str, ...] = ()
     since_s: int = 0
-    """The Unix time at which the last of them was added."""
+    """The Unix time at which the list last changed."""
 
     def encode(self) -> str:
         return " ".join((str(self.since_s), *self.hosts)) if self.hosts else ""
 
     @classmethod
-    def decode(cls, text: str) -> "NewUnits":
+    def decode(cls, text: str) -> "ChangedUnits":
         since_s, *hosts = text.split() or ["0"]
         return cls(tuple(hosts), int(since_s))
 
@@ -147,7 +147,8 @@ class ClusterState(Value):
     has_peer_relation: bool = True
     recorded_primary: str | None = None
     recorded_units: tuple[str, ...] = ()
-    new_units: NewUnits = NewUnits()
+    scaled_units: ChangedUnits = ChangedUnits()
+    restarted_units: ChangedUnits = ChangedUnits()
     record_committed: bool = True
     restarting: str = ""
     """The host whose Redis may restart now."""

@@ -13,7 +13,14 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, Step
 from decisions.clients import client_access, external_access, redis_clients
-from decisions.cluster import bootstrap, failover, failover_quorum, new_units, own_nodes, polling
+from decisions.cluster import (
+    bootstrap,
+    failover,
+    failover_quorum,
+    own_nodes,
+    planned_changes,
+    polling,
+)
 from decisions.data import backup_progress, backups, foreign_data, standby
 from decisions.monitoring import logs_and_dashboards, metrics
 from decisions.security import client_policy, password_rotation, plain_port, tls_rollout
@@ -24,7 +31,7 @@ from decisions.upgrades import start_failure, upgrade
 DECISIONS = (
     # The leader records credentials, options, units and the first primary.
     bootstrap.record_steps,
-    new_units.record_steps,
+    planned_changes.record_steps,
     server_setup.leader_steps,
     standby.leader_steps,
     failover_quorum.leader_steps,

@@ -20,7 +20,7 @@ from context.hook import Hook
 from context.peers import UnitPlan
 from core.parsers import options
 from core.parsers.options import Config
-from core.state import ClusterState, NewUnits
+from core.state import ChangedUnits, ClusterState
 from core.triggers import Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.base import replace
@@ -176,7 +176,8 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         trigger=trigger,
         recorded_primary=peers.primary,
         recorded_units=peers.units,
-        new_units=NewUnits.decode(peers.app_data(c.NEW_UNITS_KEY)),
+        scaled_units=ChangedUnits.decode(peers.app_data(c.SCALED_UNITS_KEY)),
+        restarted_units=ChangedUnits.decode(peers.app_data(c.RESTARTED_UNITS_KEY)),
         restarting=peers.app_data(c.REDIS_RESTART_KEY),
         initialised=peers.app_data(c.INITIALISED_KEY) == "true",
         data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},

@@ -7,20 +7,24 @@ Blocked means that the operator must act. Waiting means that the problem should 
 Maintenance means that an operation is in progress. ops ranks maintenance above waiting, so a
 maintenance status is reported only when it would not hide a fault.
 
+A planned change has effects that look like faults. Their rules are marked with ``_effect``, and
+give way to its progress while it goes well (``decisions.cluster.planned_changes``).
+
 A departing unit's long-running hook sets its status directly (``waiting_to_leave``).
 """
 
 import re
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 import ops
 
 import constants as c
 import messages
 from core.state import ClusterState
+from core.status_text import compose
 from core.triggers import Departure
-from core.values.base import replace
+from core.values.base import Value, replace
 from decisions import health, plan
 from decisions.clients import (
     client_access,
@@ -29,7 +33,13 @@ from decisions.clients import (
     redis_clients,
     valkey_clients,
 )
-from decisions.cluster import external_replicas, failover_quorum, new_units, placement, redundancy
+from decisions.cluster import (
+    external_replicas,
+    failover_quorum,
+    placement,
+    planned_changes,
+    redundancy,
+)
 from decisions.cluster.failover import is_needed
 from decisions.data import backup_progress, foreign_data, recovery, restore_tests, standby
 from decisions.data.recovery import all_lost, damaged
@@ -82,8 +92,9 @@ def _departure_handover_failed(state: ClusterState) -> str | None:
 
 
 def _handover_failed(state: ClusterState) -> str | None:
-    """Report a failed handover, unless the switchover action already reports it."""
-    if not state.handover_problem or state.ordered is not None:
+    """Report a failed handover, unless an action reports it or another one is under way."""
+    is_under_way = state.handing_over or state.failing_over
+    if not state.handover_problem or state.ordered is not None or is_under_way:
         return None
     return messages.HANDOVER_FAILED.format(reason=state.with_unit_names(state.handover_problem))
 
@@ -295,60 +306,41 @@ def _with_refused_size(text: Text) -> Text:
     return applied
 
 
-# Helpers that hide expected faults during a restore, a TLS rollout or the start of new units
+# Planned changes
 
 
-def _primary_answers(state: ClusterState) -> bool:
-    sentinel = state.own_sentinel
-    primary = (sentinel.primary_host if sentinel else None) or state.recorded_primary or ""
-    return primary in state.redis or state.is_loading(primary)
+class _Effect(Value):
+    """A message function for a fault that a planned change also causes."""
+
+    text: Text
+
+    def __call__(self, state: ClusterState) -> tuple[str, ...]:
+        parts = parts_of(self.text, state)
+        return () if parts and planned_changes.goes_well(state) else parts
 
 
-def _is_restoring(state: ClusterState) -> bool:
-    """Whether a restore is loading, so that rejected writes and lagging replicas are expected."""
-    return backup_progress.loading(state) is not None and _primary_answers(state)
+def _effect(text: Text) -> Rule:
+    return Rule(ops.WaitingStatus, _Effect(text))
 
 
-def _is_switching_tls(state: ClusterState) -> bool:
-    """Whether Sentinel faults are expected right now because TLS is being turned on or off."""
-    answers = len(state.sentinels.keys() & set(state.planned))
-    are_down = state.queried_all and answers + (state.own_sentinel is None) < state.quorum
-    return tls_rollout.is_switching(state) and _primary_answers(state) and not are_down
+def _unit_progress(state: ClusterState) -> str | None:
+    effects = (rule.text for rule in UNIT_RULES.problems if isinstance(rule.text, _Effect))
+    return planned_changes.unit_progress(state, any(each.text(state) for each in effects))
 
 
-def _unless(text: Text, *causes: Callable[[ClusterState], bool]) -> Text:
-    """Wrap a message function so that it is suppressed while any of ``causes`` applies."""
-    return lambda state: None if any(cause(state) for cause in causes) else text(state)
-
-
-def _sentinel_awaits_tls(state: ClusterState) -> str | None:
-    effects = (_no_sentinel, _no_majority, _primary_down, _sentinel_mismatch)
-    is_affected = _is_switching_tls(state) and any(effect(state) for effect in effects)
-    return tls_rollout.changes(state) if is_affected else None
-
-
-def _or_progress(text: Text, progress: Text) -> Text:
-    """Show progress instead of a diagnosis while new units are starting."""
-
-    def applied(state: ClusterState) -> tuple[str, ...]:
-        parts = parts_of(text, state)
-        return parts_of(progress, state) if parts and new_units.are_starting(state) else parts
-
-    return applied
-
-
-def _unit_fault(text: Text) -> Rule:
-    """Return the rule for a fault of this unit that new units also cause."""
-    return Rule(ops.WaitingStatus, _or_progress(text, new_units.unit_progress))
-
-
-def _app_fault(text: Text) -> Rule:
-    """Return the rule for a fault of the application that new units also cause."""
-    return Rule(ops.WaitingStatus, _or_progress(text, new_units.app_progress))
+def _app_progress(state: ClusterState) -> tuple[str, ...]:
+    """Report a planned change, followed by the notes that it does not explain."""
+    if not (progress := planned_changes.app_progress(state)):
+        return ()
+    texts = (restarts.status, *APP_RULES.notes)
+    return *progress, *(part for text in texts for part in parts_of(text, state))
 
 
 def _only_copy(state: ClusterState) -> tuple[str, ...]:
-    warning = None if new_units.are_starting(state) else redundancy.only_copy_warning(state)
+    """Report that one unit has the data, unless all others are new and have never had it."""
+    are_new = len(state.planned) - len(planned_changes.added(state)) <= 1
+    is_expected = are_new and planned_changes.goes_well(state)
+    warning = None if is_expected else redundancy.only_copy_warning(state)
     return (warning.capitalize(), messages.ONE_COPY) if warning else ()
 
 
@@ -368,6 +360,13 @@ def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:
 
 
 # Progress
+
+
+def _tls_changes(state: ClusterState) -> str | None:
+    """Report a change of TLS. A unit that joins the others has nothing to turn on or off."""
+    late = tls_rollout.changing(state).intersection(state.planned)
+    are_joining = late and late != set(state.planned) and not tls_rollout.is_switching(state)
+    return None if are_joining else tls_rollout.changes(state)
 
 
 def _rotating(state: ClusterState) -> str | None:
@@ -392,6 +391,14 @@ def _repeated_sync(state: ClusterState) -> tuple[str, ...]:
     return (risk, cause) if (cause := memory.sync_note(state)) else ()
 
 
+def _leader_blocked(state: ClusterState) -> str | None:
+    """Report the fault that blocks the leader, since it may block every unit."""
+    for rule in UNIT_RULES.problems:
+        if rule.severity is ops.BlockedStatus and (parts := parts_of(rule.text, state)):
+            return messages.LEADER_BLOCKED.format(unit=state.unit(state.host), reason=parts[0])
+    return None
+
+
 def _expires_soon(state: ClusterState) -> str | None:
     """Report the expiry date of this unit's certificate if it is near."""
     expiry_s = tls_rollout.expiry(state)
@@ -412,6 +419,7 @@ COMMON = (
     Rule(ops.BlockedStatus, damaged),
     Rule(ops.BlockedStatus, unsupported_data),
     Rule(ops.BlockedStatus, _departure_handover_failed),
+    Rule(ops.BlockedStatus, lambda state: state.with_unit_names(state.refused or "")),
 )
 """Status rules shared by units and the application."""
 
@@ -424,10 +432,6 @@ UNIT_FAULTS = (
     Rule(ops.BlockedStatus, _sentinel_exits),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.SENTINEL)),
-    Rule(
-        ops.BlockedStatus,
-        lambda state: state.with_unit_names(state.refused) if state.refused else None,
-    ),
     Rule(ops.BlockedStatus, shortages.memory_status),
     Rule(ops.BlockedStatus, recovery.aof_write_status),
 )
@@ -444,31 +448,31 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, tls_rollout.cannot_start),
-        _unit_fault(_unless(_no_sentinel, _is_switching_tls)),
-        Rule(ops.WaitingStatus, _refresh_lacks_majority),
-        _unit_fault(_unless(_no_majority, _is_switching_tls)),
+        _effect(_no_sentinel),
+        _effect(_refresh_lacks_majority),
+        _effect(_no_majority),
         Rule(ops.WaitingStatus, health.hang_status),
         Rule(ops.WaitingStatus, _no_redis),
         Rule(ops.WaitingStatus, external_replicas.promoted_status),
         Rule(ops.WaitingStatus, _login_rejected),
         Rule(ops.WaitingStatus, failover_quorum.unit_status),
-        Rule(ops.WaitingStatus, _failing_over),
+        _effect(_failing_over),
         Rule(ops.WaitingStatus, _handover_failed),
-        _unit_fault(_unless(_primary_down, _is_restoring, _is_switching_tls)),
+        _effect(_primary_down),
         Rule(ops.WaitingStatus, memory.sync_status),
-        Rule(ops.WaitingStatus, _unless(_no_link, _is_restoring)),
+        _effect(_no_link),
         Rule(ops.WaitingStatus, recovery.aof_rewrite_status),
-        _unit_fault(_unless(_refuses_writes, _is_restoring)),
-        _unit_fault(_unless(_sentinel_mismatch, _is_switching_tls)),
+        _effect(_refuses_writes),
+        _effect(_sentinel_mismatch),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),
     otherwise=(
         Rule(ops.MaintenanceStatus, backup_progress.loading),
-        Rule(ops.MaintenanceStatus, _sentinel_awaits_tls),
         Rule(
             ops.MaintenanceStatus,
             lambda state: messages.LOADING if state.is_loading(state.host) else None,
         ),
+        Rule(ops.MaintenanceStatus, _unit_progress),
         Rule(ops.MaintenanceStatus, backup_progress.running),
     ),
     notes=(
@@ -521,13 +525,13 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, _first_start),
         Rule(ops.WaitingStatus, password_rotation.login_rejected_status),
-        _app_fault(_no_agreement),
-        Rule(ops.WaitingStatus, _any_fails_over),
+        _effect(_no_agreement),
+        _effect(_any_fails_over),
         Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, external_replicas.promoted_status),
-        _app_fault(_unless(_agreed_primary_down, _is_restoring)),
-        _app_fault(_own_primary_not_started),
-        _app_fault(_unless(_of_failing_primary(_refuses_writes), _is_restoring)),
+        _effect(_agreed_primary_down),
+        _effect(_own_primary_not_started),
+        _effect(_of_failing_primary(_refuses_writes)),
     ),
     otherwise=(
         Rule(ops.BlockedStatus, standby.blocked_status),
@@ -541,17 +545,15 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, refresh_hold.paused),
         Rule(ops.BlockedStatus, sizing.blocked_status),
         Rule(ops.WaitingStatus, standby.waiting_status),
-        Rule(ops.WaitingStatus, backup_progress.store_awaited),
         Rule(ops.WaitingStatus, primary_service.waiting_status),
         Rule(ops.WaitingStatus, redis_clients.awaited_clients),
         Rule(ops.WaitingStatus, external_access.waiting_status),
         Rule(ops.MaintenanceStatus, backup_progress.loading),
         Rule(ops.MaintenanceStatus, standby.progress_status),
+        Rule(ops.MaintenanceStatus, _app_progress),
         Rule(ops.MaintenanceStatus, _rotating),
-        Rule(ops.MaintenanceStatus, tls_rollout.changes),
-        Rule(
-            ops.MaintenanceStatus, _or_progress(plain_port.progress_status, new_units.app_progress)
-        ),
+        Rule(ops.MaintenanceStatus, _tls_changes),
+        Rule(ops.MaintenanceStatus, plain_port.progress_status),
         Rule(ops.MaintenanceStatus, external_access.progress_status),
         Rule(ops.BlockedStatus, restarts.only_copy_status),
         Rule(ops.MaintenanceStatus, restarts.status),
@@ -560,15 +562,17 @@ APP_RULES = Rules(
     ),
     notes=(
         _repeated_sync,
-        _or_progress(redundancy.note, new_units.app_progress),
+        _Effect(redundancy.note),
+        _leader_blocked,
         shortages.replica_volume_note,
-        refresh_hold.status,
+        _Effect(refresh_hold.status),
         backup_progress.archiver_stalled,
+        backup_progress.store_awaited,
         standby.note,
         standby.warning_note,
-        failover_quorum.note,
+        _Effect(failover_quorum.note),
         rollback_note,
-        lambda state: None if state.maintenance.refresh else upgrade.status(state),
+        _Effect(lambda state: None if state.maintenance.refresh else upgrade.status(state)),
         placement.warning,
         _expires_soon,
         redis_clients.is_open,
@@ -586,6 +590,18 @@ APP_RULES = Rules(
     risk=_only_copy,
 )
 """Status rules of the application, evaluated on the leader."""
+
+
+def after_leader_stops(state: ClusterState, shown: ops.StatusBase) -> ops.StatusBase | None:
+    """Return what replaces the application status when the leader's pod stops.
+
+    Nobody updates it until a leader runs again, and the other pods may be stopping too. Any status
+    but active stays: the pod agent has stopped, so a new one could not mention a paused refresh.
+    """
+    if not isinstance(shown, ops.ActiveStatus):
+        return None
+    text = messages.LEADER_STOPPING.format(unit=state.unit(state.host))
+    return ops.MaintenanceStatus(compose(tuple(filter(None, (text, shown.message))), state.app))
 
 
 def unit_rules(state: ClusterState) -> Rules:

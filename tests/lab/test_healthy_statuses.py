@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from itertools import dropwhile
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,7 @@ pytestmark = pytest.mark.long
 
 NAME = "sessions-of-the-shop"
 UNIT = rf"({NAME}/|unit )\d"
+README_OPTIONS = {"memory": "1G", "cpu": "500m"}
 POD_STARTS = (
     "",
     r"installing charm software|agent initiali[sz]ing|installing agent|waiting for container",
@@ -30,35 +32,21 @@ POD_STARTS = (
     r"Redis is loading its data",
     rf"Waiting for the replica to sync with {UNIT}",
 )
+READY = r"(\d of \d units are ready|waiting for all units to be ready)"
+POD_RESTARTS = (*POD_STARTS, r"The pod is stopping", r"The pod of the leader .* is restarting: .*")
 DEPLOYMENT = (
-    *POD_STARTS,
+    *POD_RESTARTS,
     r"Waiting for the leader to choose a primary|Waiting for the first primary to start",
-    r"Starting: (\d of 3 units are ready|waiting for all units to be ready)",
+    rf"(Starting|Restarting units): {READY}|Starting: each pod is replaced once.*",
+    r"Applying (memory|cpu), \d of 3 pods: .*",
 )
-SCALE_UP = (*POD_STARTS, r"Adding units: (\d of 5 units are ready|waiting for all units .*)")
-SCALE_DOWN = (
-    "",
-    r"Removing unit(: .*)?",
-    r"Sentinel of .* has stale entries for .*",
-    r"Sentinel of .* has quorum 3, expected 2",
-    # Each Sentinel is then reset, and knows no other unit for a moment.
-    r"Sentinel of .* has not discovered .*",
-    r"Waiting for majority: Sentinel of .* has discovered 1 of 3, 2 are needed",
+SCALE_UP = (*POD_STARTS, rf"Adding units: {READY}")
+SCALE_DOWN = ("", r"Removing unit(: .*)?", rf"Removing {UNIT}, {UNIT}")
+REFRESH = (
+    *POD_RESTARTS,
+    rf"Refresh, \d of 3 pods: .*|Restarting units: {READY}",
+    r"Not refreshed yet\. To roll back: juju refresh .*",
 )
-
-
-def rollout(change: str) -> tuple[str, ...]:
-    """Return the parts of statuses while one pod at a time is replaced."""
-    return (
-        *POD_STARTS,
-        r"The pod is stopping",
-        rf"{change}, \d of 3 pods: .*",
-        rf"Failover in progress: another unit is taking over from {UNIT}",
-        r"Degraded(, cannot survive another failure)?",
-        rf"Degraded: ({UNIT} cannot take over yet|waiting for {UNIT} to sync)",
-        rf"Degraded: waiting for Redis to start on {UNIT}",
-        r"Not refreshed yet\. To roll back: juju refresh .*|To roll back.*|Rollback: see .*",
-    )
 
 
 class History:
@@ -69,13 +57,17 @@ class History:
         self._seen = dict.fromkeys((NAME, *(f"{NAME}/{number}" for number in range(5))), 0)
         self.unexpected: list[str] = []
 
-    def check(self, name: str, operation: Callable[[], object], expected: tuple[str, ...]) -> None:
+    def check(
+        self, name: str, operation: Callable[[], object], expected: tuple[str, ...], *serving: int
+    ) -> None:
+        """Run an operation, during which the units with the numbers ``serving`` stay active."""
         operation()
         self._cluster.settle()
         self._cluster.model.wait_idle(hold_s=1.0)
         for whose, count in self._seen.items():
             log = self._cluster.model.status_log(whose)
             self._seen[whose] = len(log)
+            states = [each["current"] for each in log[count:]]
             for each in log[count:]:
                 line = f"{name}: {whose} {each['current']}: {each['message']}"
                 print(line)
@@ -84,32 +76,55 @@ class History:
                 is_whole = len(each["message"]) <= STATUS_WIDTH
                 if not (is_known and is_whole) or each["current"] in ("blocked", "error"):
                     self.unexpected.append(line)
+            if whose in [f"{NAME}/{number}" for number in serving] and set(states) - {"active"}:
+                self.unexpected.append(f"{name}: {whose} serves, but was {states}")
+            if whose == NAME and "active" in list(dropwhile("active".__eq__, states))[:-1]:
+                self.unexpected.append(f"{name}: the application was active too early: {states}")
 
 
-def test_routine_operations_show_only_true_and_whole_statuses(tmp_path: Path):
-    with Cluster("statuses", tmp_path, RELAXED, period_s=0.2, nodes=5, lease_s=10) as cluster:
+def test_planned_changes_show_only_their_progress_and_faults_still_show(tmp_path: Path):
+    config = RELAXED | README_OPTIONS
+    with Cluster("statuses", tmp_path, config, period_s=0.2, nodes=5, lease_s=10) as cluster:
         cluster.app = NAME
         model, history = cluster.model, History(cluster)
 
         def deploy() -> None:
             cluster.deploy(3, cluster.config, {})
             model.trust(NAME)
+            # Each pod has its size once all units are active.
+            cluster.until(
+                lambda: [e for e in cluster.not_active(3) if e.split()[0] != NAME],
+                2 * ROLL_LIMIT_S,
+            )
+            for pod in model.objects("pods").values():
+                (redis,) = (each for each in pod["spec"]["containers"] if each["name"] == "redis")
+                assert redis["resources"]["limits"]["memory"] == "1024Mi"
             cluster.until_formed(3)
 
-        def replacing_pods(start: Callable[[], object]) -> None:
-            with cluster.restarting("redis", *cluster.units()):
-                start()
-            cluster.until(cluster.rolling, ROLL_LIMIT_S)
-
-        def resize() -> None:
-            replacing_pods(lambda: model.config(NAME, {"memory": "1G"}))
+        def remove_primary() -> None:
+            cluster.switch_to(f"{NAME}/4")
+            model.remove_unit(NAME, 2)
 
         def refresh() -> None:
-            replacing_pods(lambda: model.refresh(NAME, cluster.charm))
+            with cluster.restarting("redis", *cluster.units()):
+                model.refresh(NAME, cluster.charm)
 
         history.check("deployment", deploy, DEPLOYMENT)
-        history.check("scale-up", lambda: model.add_unit(NAME, 2), SCALE_UP)
-        history.check("scale-down", lambda: model.remove_unit(NAME, 2), SCALE_DOWN)
-        history.check("resize", resize, rollout("Applying memory"))
-        history.check("refresh", refresh, rollout("Refresh"))
+        history.check("scale-up", lambda: model.add_unit(NAME, 2), SCALE_UP, 0, 1, 2)
+        history.check("scale-down", remove_primary, SCALE_DOWN, 0, 1, 2)
+        history.check("refresh", refresh, REFRESH)
         assert history.unexpected == []
+
+        lost = next(unit for unit in cluster.replicas() if unit != cluster.leader())
+        model.kill_pod(lost, hold_s=3600)
+        model.add_unit(NAME)
+        cluster.wait_for_status(NAME, "active", "Degraded, cannot survive another failure")
+        model.return_pod(lost)
+        cluster.settle()
+
+        seen = len(model.status_log(NAME))
+        with cluster.restarting("redis", *cluster.units()):
+            for unit in cluster.units():
+                model.kill_pod(unit, graceful=True, hold_s=5)
+        assert any("is restarting" in each["message"] for each in model.status_log(NAME)[seen:])
+        cluster.settle()

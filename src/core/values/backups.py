@@ -99,6 +99,8 @@ class Report(Record):
     """A problem that did not fail the job, such as old backups not being deleted."""
     is_logged: bool = False
     """A hook has written the result to Juju's log."""
+    has_failed_action: bool = False
+    """The action that began this restore has reported its failure, so no status does."""
     is_dry_run: bool = False
     keys: int = 0
     """The number of keys that a restore verified."""

@@ -122,6 +122,7 @@ def ended(state: ClusterState) -> str | None:
         is_routine = report.work in (Work.SCHEDULE, Work.BASE) and not report.text
         was_flushed = report.state is JobState.DONE and report.restores_keys and is_empty
         is_current = report.has_ended and view.now_s < shown_until_s(report)
-        if is_current and not (is_routine or was_flushed):
+        was_told = report.has_failed_action and report.state is not JobState.DONE
+        if is_current and not (is_routine or was_flushed or was_told):
             return report.text or None
     return None

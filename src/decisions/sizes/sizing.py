@@ -55,6 +55,14 @@ def progress_status(state: ClusterState) -> str | None:
     return _status(state, _IN_PROGRESS)
 
 
+def is_awaited(state: ClusterState) -> bool:
+    """Whether this pod lacks ``memory`` or ``cpu``, and the pod agent is going to replace it."""
+    config = state.config
+    lacks_memory = config.memory_bytes not in (0, state.pod.redis.memory_bytes)
+    lacks_cpu = config.millicores > 0 and state.maintenance.lacks_cpu
+    return (lacks_memory or lacks_cpu) and not blocked_status(state)
+
+
 def volume_progress(state: ClusterState) -> str | None:
     """Return the progress of ``volume-size``, which replaces the advice to raise it."""
     return _status(state, _IN_PROGRESS) if state.maintenance.volume else None

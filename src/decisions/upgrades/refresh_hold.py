@@ -60,7 +60,13 @@ def unit_note(state: ClusterState) -> tuple[str, ...]:
         return ()
     if command := _rollback_command(state, refresh):
         return messages.NOT_REFRESHED.format(command=command), *_progress(state, refresh)
-    return status(state)
+    return progress(state) if refresh.keeps_charm and not paused(state) else status(state)
+
+
+def progress(state: ClusterState) -> tuple[str, ...]:
+    """Return the parts of a refresh's status that do not concern a rollback."""
+    refresh = state.maintenance.refresh
+    return _progress(state, refresh) if refresh else ()
 
 
 def status(state: ClusterState) -> tuple[str, ...]:

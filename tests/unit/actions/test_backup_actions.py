@@ -54,7 +54,7 @@ def app_status(juju: Juju) -> Any:
 def test_charm_requests_keys_from_integrator_and_waits(juju: Juju):
     relate(juju)
     after = juju.client_event(0, "created", STORE)
-    assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
+    assert after.app_status == testing.ActiveStatus(messages.STORE_AWAITED)
     asked = json.loads(juju.related[STORE].local_app_data["requested-secrets"])
     assert {"access-key", "secret-key"} <= set(asked)
 
@@ -83,7 +83,7 @@ def test_app_is_blocked_only_once_integrator_has_finished_publishing(
     versioned = {"version": "1"}
     for published in (settings, KEYS, versioned, {**versioned, **settings}):
         relate(juju, endpoint, **published)
-        assert app_status(juju) == testing.WaitingStatus(messages.STORE_AWAITED), published
+        assert app_status(juju) == testing.ActiveStatus(messages.STORE_AWAITED), published
     relate(juju, endpoint, **versioned, **KEYS)
     status = app_status(juju)
     assert status.name == "blocked" and f"set {lacks} on the integrator" in status.message
@@ -231,7 +231,7 @@ def test_restored_status_is_temporary(stored, jobs, then):
         jobs.finish = lambda report: failed(report, "it is damaged")
         with pytest.raises(testing.ActionFailed) as refusal:
             stored.action(0, "restore", **{"backup-id": "b.rdb"})
-        assert refusal.value.state.unit_status.message == refusal.value.message
+        assert refusal.value.state.unit_status == testing.ActiveStatus()
         return
     if then == "new pod":
         recreate_pod()
@@ -239,6 +239,15 @@ def test_restored_status_is_temporary(stored, jobs, then):
         jobs.now_s += alarm_in_s(stored, jobs)
     assert stored.update_status(0).unit_status == testing.ActiveStatus()
     assert alarm_in_s(stored, jobs) is None
+
+
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_mistyped_backup_id_fails_the_action_and_leaves_no_status(stored, jobs, is_dry_run: bool):
+    jobs.finish = lambda report: failed(report, messages.NO_SUCH_BACKUP)
+    with pytest.raises(testing.ActionFailed, match=messages.NO_SUCH_BACKUP) as refusal:
+        stored.action(0, "restore", **{"backup-id": "unknown", "dry-run": is_dry_run})
+    assert refusal.value.state.unit_status == testing.ActiveStatus()
+    assert stored.update_status(0).unit_status == testing.ActiveStatus()
 
 
 def test_all_units_show_restore_loading_status(stored: Juju, jobs: FakeJobs):

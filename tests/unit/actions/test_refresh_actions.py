@@ -83,25 +83,28 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
 
 def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
     report(juju, refresh=refresh("copying", image="redis:7.2.16") | {"keepsCharm": True})
-    assert juju.update_status(0).app_status == testing.ActiveStatus(
-        f"Pod update, 1 of 3 pods: {APP}/2 cannot take over yet; "
-        "To roll back, undo the change to the pods"
+    assert juju.update_status(0).app_status == testing.MaintenanceStatus(
+        f"Pod update, 1 of 3 pods: {APP}/2 cannot take over yet"
     )
+    report(juju, refresh=refresh("paused") | {"keepsCharm": True})
+    assert juju.update_status(0).app_status.message.endswith("undo the change to the pods")
 
 
 def test_rollout_for_an_option_names_it(juju: Juju):
     report(juju, refresh=refresh("copying") | {"keepsCharm": True, "option": "memory"})
-    assert juju.update_status(0).app_status == testing.ActiveStatus(
-        f"Applying memory, 1 of 3 pods: {APP}/2 cannot take over yet; "
-        "To roll back, set memory to its former value"
+    assert juju.update_status(0).app_status == testing.MaintenanceStatus(
+        f"Applying memory, 1 of 3 pods: {APP}/2 cannot take over yet"
     )
+    report(juju, refresh=refresh("paused") | {"keepsCharm": True, "option": "memory"})
+    hint = "To roll back, set memory to its former value"
+    assert juju.update_status(0).app_status.message.endswith(hint)
 
 
 def test_refreshed_leader_refers_to_unit_statuses_for_rollback_command(juju: Juju):
     """The units that know the command may run no actions."""
-    report(juju, refresh=refresh("copying"))
+    report(juju, refresh=refresh("paused"))
     juju.leader = 2
-    progress = f"Refresh, 1 of 3 pods: {APP}/2 cannot take over yet"
+    progress = f"Refresh paused, 1 of 3 pods: juju run {APP}/2 resume-refresh"
     assert juju.update_status(2).app_status.message == f"{progress}; {IN_YAML}"
     shown = juju.update_status(0).unit_status.message
     assert shown == NOT_REFRESHED
@@ -141,7 +144,7 @@ def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     )
     ended.unlink()
     juju.update_status(2)
-    assert juju.peers_changed(0, by=2).app_status.name == "active"
+    assert juju.peers_changed(0, by=2).app_status.name == "maintenance"
 
 
 def test_only_pausing_refresh_requires_juju_trust(juju: Juju):

@@ -366,4 +366,5 @@ def test_uncertain_handover_does_not_block_if_primary_moved(
     juju.dying = {0}
     after = juju.departed(0, 0)
     assert juju.cluster.primaries == [host(1)]
-    assert (after.unit_status, after.app_status) == (status.LEAVING, ACTIVE)
+    removing = testing.MaintenanceStatus("Removing redis-k8s/0")
+    assert (after.unit_status, after.app_status) == (status.LEAVING, removing)

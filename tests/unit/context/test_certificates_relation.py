@@ -121,5 +121,6 @@ def test_hook_does_not_ask_for_a_relation_that_was_added_while_it_ran(
     monkeypatch.setattr(reconciler, "run", run_loop_and_relate)
     after = juju.config_changed(0, resources=files)
     shown = after.unit_status if option == "enable-tls" else after.app_status
-    assert (shown.name, shown.message[: len(text)]) == ("waiting", text)
+    name = "waiting" if option == "enable-tls" else "active"
+    assert (shown.name, shown.message[: len(text)]) == (name, text)
     assert after.app_status.name != "blocked"

@@ -83,7 +83,7 @@ def test_leader_records_passwords_and_primary_before_starting():
         SetAppData(c.PRIMARY_KEY, H0),
         SetAppData(c.FIRST_UNITS_KEY, H0),
         SetAppData(c.UNITS_KEY, H0),
-        SetAppData(c.NEW_UNITS_KEY, f"0 {H0}"),
+        SetAppData(c.SCALED_UNITS_KEY, f"0 {H0}"),
         SetAppData(c.SETUP_KEY, "new"),
     )
     assert reasons(state) == ["the leader is recording the first primary"]

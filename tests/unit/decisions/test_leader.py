@@ -44,7 +44,7 @@ def test_leader_records_planned_units():
     changed = replace(at_rest(), recorded_units=(H0, H1))
     assert acting_steps(changed) == (
         SetAppData(c.UNITS_KEY, f"{H0} {H1} {H2}"),
-        SetAppData(c.NEW_UNITS_KEY, f"0 {H2}"),
+        SetAppData(c.SCALED_UNITS_KEY, f"0 {H2}"),
     )
     assert acting_steps(replace(changed, is_leader=False)) == ()
 

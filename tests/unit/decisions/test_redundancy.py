@@ -10,7 +10,7 @@ from msgspec.structs import replace
 import messages
 from actions import overview
 from constants import STATUS_WIDTH
-from core.state import ClusterState
+from core.state import ChangedUnits, ClusterState
 from core.steps import Requeue
 from core.values.failover_quorum import QuorumReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh
@@ -137,15 +137,14 @@ def refreshing(state: ClusterState, phase: Phase, keeps_charm: bool = False) -> 
         (with_redis(at_rest(), h2=SYNCING), Phase.COPYING),
     ],
 )
-def test_refresh_shows_risk_then_cause_and_an_old_unit_shows_the_rollback(
+def test_refresh_shows_its_progress_and_an_old_unit_shows_the_rollback(
     state: ClusterState, phase: Phase, keeps_charm: bool
 ):
     state = refreshing(state, phase, keeps_charm)
     (shown,), (own,) = status.app_statuses(state), status.unit_statuses(state)
-    risk, cause, *_ = shown.message.split("; ")
-    assert risk == note(state) and risk in (messages.DEGRADED, messages.NO_REDUNDANCY)
-    assert cause.startswith("Pod update, 1 of" if keeps_charm else "Refresh, 1 of")
-    assert (messages.TO_UNDO if keeps_charm else ROLLBACK) in own.message
+    assert shown.name == "maintenance" and ";" not in shown.message
+    assert shown.message.startswith("Pod update, 1 of" if keeps_charm else "Refresh, 1 of")
+    assert own.message == shown.message if keeps_charm else ROLLBACK in own.message
     assert max(len(shown.message), len(own.message)) <= STATUS_WIDTH
 
 
@@ -153,7 +152,7 @@ def test_refresh_shows_risk_then_cause_and_an_old_unit_shows_the_rollback(
 def test_refresh_hides_neither_second_missing_unit_nor_only_copy(state: ClusterState):
     state = refreshing(state, Phase.STARTING)
     (shown,) = status.app_statuses(state)
-    assert shown.message.startswith("Degraded, ")
+    assert shown.message.startswith(("Degraded, ", f"Only {APP}/0 has the data"))
     (own,) = status.unit_statuses(state)
     assert ROLLBACK in own.message[:STATUS_WIDTH]
 
@@ -230,11 +229,12 @@ def test_leader_in_new_pod_reports_that_it_waits_for_its_redis():
 
 @pytest.mark.parametrize("option", ["", "memory", "volume-size"])
 @pytest.mark.parametrize("phase", [Phase.REPLACING, Phase.STARTING, Phase.COPYING])
-def test_rollout_keeps_risk_and_cause_in_sight_with_a_long_name(option, phase, monkeypatch):
+def test_overdue_rollout_shows_risk_and_cause_with_a_long_name(option, phase, monkeypatch):
     name = "a-name-of-20-letters"
     monkeypatch.setattr(ClusterState, "unit", lambda _, host: f"{name}/{host[-1]}")
     refresh = Refresh(phase, H2, (H2,), 3, keeps_charm=bool(option), option=option)
     state = replace(lose(3, 2), app=name, maintenance=MaintenanceView(refresh=refresh))
+    state = replace(state, restarted_units=ChangedUnits((H1, H2)), now_s=1000)
     (shown,) = status.app_statuses(state)
     assert shown.message.startswith(f"{messages.NO_REDUNDANCY}; ")
     assert "1 of 3 pods: " in shown.message and option in shown.message

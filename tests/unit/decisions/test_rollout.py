@@ -92,8 +92,8 @@ def test_app_status_shows_refresh_until_complete(juju: Juju):
     juju.run(2, lambda on, _: on.upgrade_charm())
     assert juju.unit_data[2]["charm"] == NEW and "charm" not in juju.unit_data[1]
     text = "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1"
-    assert juju.peers_changed(0, by=2).app_status == testing.ActiveStatus(text)
-    assert juju.update_status(0).app_status == testing.ActiveStatus(text)
+    assert juju.peers_changed(0, by=2).app_status == testing.MaintenanceStatus(text)
+    assert juju.update_status(0).app_status == testing.MaintenanceStatus(text)
     juju.charms = dict.fromkeys(range(3), NEW)
     juju.run(1, lambda on, _: on.upgrade_charm())
     assert juju.run(0, lambda on, _: on.upgrade_charm()).app_status == testing.ActiveStatus()

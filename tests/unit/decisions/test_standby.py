@@ -89,7 +89,7 @@ def test_report_on_old_secret_content_is_ignored():
 
 def test_replication_does_not_start_during_refresh():
     state = replace(reported(requested()), rollout=RolloutView("new", "old", {H2: "new"}))
-    assert not of_kind(plan.next_steps(state), SetAppData)
+    assert [e.key for e in of_kind(plan.next_steps(state), SetAppData)] == [c.RESTARTED_UNITS_KEY]
 
 
 def test_replication_waits_until_writes_and_failovers_are_fenced():

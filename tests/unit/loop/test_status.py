@@ -11,6 +11,7 @@ from collections.abc import Callable
 import ops
 import pytest
 from msgspec.structs import replace
+from ops import testing
 
 import constants as c
 import messages
@@ -27,7 +28,15 @@ from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize
 from core.values.nodes import KnownReplica, Logins
-from core.values.pod import AofDamage, ContainerView, Image, Mark, ServiceView, UnsupportedData
+from core.values.pod import (
+    AofDamage,
+    ContainerView,
+    Image,
+    Mark,
+    PodView,
+    ServiceView,
+    UnsupportedData,
+)
 from core.values.redis_interface import Client
 from core.values.server_setup import Setup, SetupRequest, SetupView
 from core.values.standby import Link
@@ -214,7 +223,7 @@ BOTH["blocked"] = [
         "or keep=application",
         FOREIGN,
     ),
-    ("Switchover failed: NOGOODSLAVE", HANDOVER_FAILED),
+    ("Cannot move the primary to another unit: NOGOODSLAVE", HANDOVER_FAILED),
 ]
 BOTH["waiting"] = [
     (
@@ -457,7 +466,7 @@ UNIT["waiting"] = [
     ("Waiting for Redis...", with_redis(REPLICA, h1=None)),
     (FAILOVER, own_sentinel(failing_over=True)),
     (
-        "Switchover failed: NOGOODSLAVE",
+        "Cannot move the primary to another unit: NOGOODSLAVE",
         replace(REPLICA, handover_problem="NOGOODSLAVE"),
         replace(NO_SUCCESSOR, handover_problem="NOGOODSLAVE"),
     ),
@@ -688,7 +697,7 @@ APPLICATION["blocked"] = [
         ),
     ),
     (
-        "forum uses an old redis library: refresh its charm, or add it to "
+        "forum uses an old redis library: use valkey-client, or add it to "
         "applications-without-password",
         OLD_CLIENT,
     ),
@@ -736,10 +745,6 @@ APPLICATION["waiting"] = [
         reported(exposed(record=ASKED), pending="outside"),
     ),
     (
-        messages.STORE_AWAITED,
-        replace(at_rest(), backups=BackupsView(is_store_awaited=True)),
-    ),
-    (
         "Waiting for Juju to set up the peer relation",
         ClusterState(app=APP, host=H0, has_peer_relation=False),
     ),
@@ -766,7 +771,7 @@ APPLICATION["waiting"] = [
     ),
     (FAILOVER, all_sentinels(at_rest(), failing_over=True)),
     (
-        "Switchover failed: NOGOODSLAVE",
+        "Cannot move the primary to another unit: NOGOODSLAVE",
         replace(at_rest(), handover_problem="NOGOODSLAVE"),
     ),
     (
@@ -818,6 +823,10 @@ APPLICATION["waiting"] = [
     ),
 ]
 APPLICATION["maintenance"] = [
+    (
+        "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1",
+        replace(at_rest(), initialised=True, rollout=RolloutView("old", "old", {H2: "new"})),
+    ),
     (
         "Opening port 6384 without TLS: waiting for redis-k8s/2",
         with_clients(LISTENING, plain_listeners=frozenset({H0, H1})),
@@ -877,6 +886,7 @@ APPLICATION["maintenance"] = [
 ]
 APPLICATION["active"] = [
     ("Port 6384 is open without TLS for flask", LISTENING),
+    (messages.STORE_AWAITED, replace(at_rest(), backups=BackupsView(is_store_awaited=True))),
     # A lost majority is not reported unless all units were queried.
     ("", with_sentinels(replace(at_rest(), queried_all=False), h1=None, h2=None)),
     (
@@ -902,10 +912,6 @@ APPLICATION["active"] = [
         BAD_REQUEST,
     ),
     ("Redis is open without a password for forum", PASSWORDLESS),
-    (
-        "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1",
-        replace(at_rest(), initialised=True, rollout=RolloutView("old", "old", {H2: "new"})),
-    ),
 ]
 
 
@@ -1076,6 +1082,57 @@ def test_tls_status_hides_side_effects_but_not_lost_units():
     assert "Waiting for majority" in unit_status(enabling_tls(no_majority(REPLICA))).message
 
 
+def test_unit_that_joins_an_application_with_tls_does_not_turn_tls_on():
+    state = expiring(with_redis(at_rest(), h2=None), 0)
+    records = {host: record for host, record in state.tls.records.items() if host != H2}
+    late = replace(state, tls=replace(state.tls, records=records), not_joined=frozenset({H2}))
+    assert app_status(late) == ops.ActiveStatus(f"Adding units: waiting for {APP}/2 to start")
+    new = replace(late, recorded_units=(H0, H1))
+    assert app_status(new) == ops.MaintenanceStatus("Adding units: 2 of 3 units are ready")
+
+
+@pytest.mark.parametrize(
+    "state", [state for severity, _, state in UNIT_CASES if severity == "blocked"]
+)
+def test_application_is_not_plainly_active_while_its_leader_is_blocked(state: ClusterState):
+    assert app_status(replace(state, is_leader=True)) != ops.ActiveStatus()
+
+
+@pytest.mark.parametrize("queried_all", [False, True])
+@pytest.mark.parametrize("host", [H0, H1])
+def test_application_is_not_plainly_active_without_any_redis(host: str, queried_all: bool):
+    state = replace(at_rest(host=host), redis={}, queried_all=queried_all)
+    if not queried_all:
+        state = replace(state, sentinels={}, pod=PodView())
+    assert app_status(state) != ops.ActiveStatus()
+
+
+def test_leader_whose_pod_stops_leaves_no_active_application(juju: Juju):
+    state = replace(at_rest(), trigger=Stop())
+    restarting = messages.LEADER_STOPPING.format(unit=f"{APP}/0")
+    assert status.after_leader_stops(state, ops.ActiveStatus("Degraded")) == (
+        ops.MaintenanceStatus(f"{restarting}; Degraded")
+    )
+    assert status.after_leader_stops(state, ops.BlockedStatus("Refresh paused")) is None
+    after = juju.run(0, lambda on, _: on.stop(), app_status=testing.ActiveStatus())
+    assert after.app_status == ops.MaintenanceStatus(restarting)
+
+
+def test_handover_that_another_one_refuses_is_no_failure():
+    removal = replace(
+        at_rest(5, of=H4),
+        planned=(H0, H1, H2),
+        leaving=frozenset({H3, H4}),
+        trigger=Departure(H4),
+        handover_problem="another handover is in progress",
+    )
+    assert app_status(removal).name == unit_status(removal).name == "blocked"
+    locked = with_redis(removal, h4=primary(handover_locks=1))
+    for state in (locked, all_sentinels(removal, failing_over=True)):
+        assert app_status(state) == ops.MaintenanceStatus(f"Removing {APP}/3, {APP}/4")
+        assert unit_status(state) == ops.ActiveStatus()
+
+
 def test_removed_unit_does_not_wait_for_peer_relation(juju: Juju):
     juju.dying.add(0)
     after = juju.update_status(0, relations=set())
@@ -1116,7 +1173,8 @@ def test_hostnames_in_errors_become_unit_names():
     error = f"redis-k8s-10.{domain}:6379 does not answer: [Errno 111] to redis-k8s-1.{domain}."
     state = replace(REPLICA, handover_problem=error)
     assert unit_status(state).message == (
-        "Switchover failed: redis-k8s/10:6379 does not answer: [Errno 111] to redis-k8s/1."
+        "Cannot move the primary to another unit: "
+        "redis-k8s/10:6379 does not answer: [Errno 111] to redis-k8s/1."
     )
 
 

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 import constants as c
 from context.certificates import CertificateLookup
 from core.parsers.options import Config, Options
-from core.state import ClusterState, NewUnits, PasswordsView
+from core.state import ChangedUnits, ClusterState, PasswordsView
 from core.steps import (
     AllowDepartingPromotion,
     AllowEmptyPrimary,
@@ -286,7 +286,8 @@ class ClusterSimulation(Application):
             recorded_primary=juju.app_data.get(c.PRIMARY_KEY),
             record_committed=c.PRIMARY_KEY in committed.app_data,
             recorded_units=tuple(juju.app_data.get(c.UNITS_KEY, "").split()),
-            new_units=NewUnits.decode(juju.app_data.get(c.NEW_UNITS_KEY, "")),
+            scaled_units=ChangedUnits.decode(juju.app_data.get(c.SCALED_UNITS_KEY, "")),
+            restarted_units=ChangedUnits.decode(juju.app_data.get(c.RESTARTED_UNITS_KEY, "")),
             initialised=juju.app_data.get(c.INITIALISED_KEY) == "true",
             setup=SetupView(is_marked_new=juju.app_data.get(c.SETUP_KEY) == NEW),
             # The charm reads the secret only once per hook.
