@@ -239,7 +239,7 @@ class HookDriver:
                 self._hook.failed_handover = FailedHandover(state.agreed_primary, str(error))
             if isinstance(error, RefusedError) and isinstance(step, SetRedis):
                 if error.refusal is ErrorKind.OTHER:
-                    self._hook.refused = messages.REFUSED_SETTING.format(reason=error)
+                    self._hook.refused = redis_config.refusal_status(step, error)
             if isinstance(error, RewriteError):
                 self._hook.refused = messages.MODULE_STAYS.format(reason=error)
             if isinstance(error, SecretRefusedError):

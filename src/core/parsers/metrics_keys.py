@@ -24,10 +24,14 @@ class Key(Value):
     name: str
 
 
+def entries(text: str) -> list[str]:
+    return re.findall("[^ ,;]+", re.sub(" ?= ?", "=", text))
+
+
 def parse(text: str) -> tuple[Key, ...] | None:
     """Return the keys without duplicates, or None if the text is invalid."""
     keys: dict[Key, None] = {}
-    for word in filter(None, re.split("[ ,;]+", re.sub(" ?= ?", "=", text))):
+    for word in entries(text):
         entry = _ENTRY.fullmatch(word.strip(QUOTES))
         if entry is None or _PATTERN.search(word):
             return None

@@ -3,6 +3,7 @@
 
 """The charm's options and their validators. An invalid option keeps its last valid value."""
 
+import bisect
 import ipaddress
 import json
 import re
@@ -79,6 +80,7 @@ MIN_MEMORY_BYTES = 4 * 2**20
 """The minimum ``maxmemory``. With less, a primary with a few replicas rejects all writes even if
 it has no keys."""
 MAX_PERCENT = 90
+MIN_CLIENTS = 100
 PERSISTENCE = {"durable": "always", "fast": "no", "none": "no"}
 """``appendfsync`` for each persistence mode. With ``fast`` the pod agent syncs the AOF."""
 EVENT_CLASSES = "g$lshzxetdmA"
@@ -93,7 +95,7 @@ _POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
 _MAX_BYTES = 2**60
 """The maximum value of a size option. Redis fails to start if a size overflows 64 bits."""
 _MAX_SHOWN = 30
-"""An invalid value is truncated to this length in a status."""
+"""An invalid value is shortened to this length in a status."""
 _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
 """Matches a master name with only the characters that the Sentinel documentation allows."""
 
@@ -176,11 +178,20 @@ def _number_from(least: int, most: int = 2**31 - 1) -> Callable[[str], str | Non
     return lambda text: text if least <= int(text) <= most else None
 
 
+def _words(text: str) -> list[str]:
+    return re.findall("[^ ,;]+", text)
+
+
+def _pairs(text: str) -> list[str]:
+    """Return the entries of a list of annotations; none if it is JSON."""
+    return [] if text.startswith("{") else [each.strip() for each in text.split(",")]
+
+
 def _list_of(check: Callable[[str], str | None]) -> Callable[[str], str | None]:
     """Return a validator for a list separated by commas, semicolons or spaces."""
 
     def check_all(text: str) -> str | None:
-        found = [check(word) for word in re.split("[ ,;]+", text) if word]
+        found = [check(word) for word in _words(text)]
         return None if None in found else ",".join(map(str, found))
 
     return check_all
@@ -210,6 +221,8 @@ class Option(Value):
     """A regex of further Redis settings that this option controls. Users may not set these through
     the ``redis-conf`` option."""
     is_recorded: bool = True
+    entries: Callable[[str], list[str]] = lambda _: []
+    """Splits a list, so that the status can name the faulty entry."""
 
     def read(self, value: object) -> str | None:
         """Return the normalised value, or None if it is invalid."""
@@ -217,17 +230,27 @@ class Option(Value):
             return self.check(plain(value))
         return json.dumps(value) if isinstance(value, bool) else str(value or "")
 
+    def faulty_entry(self, value: object) -> str | None:
+        """Return the entry with which a list becomes invalid, also by its length."""
+        entries = self.entries(plain(value))
+        valid = bisect.bisect(
+            range(len(entries)), False, key=lambda n: self.read(",".join(entries[: n + 1])) is None
+        )
+        return entries[valid] if len(entries) > max(1, valid) else None
+
 
 _MIN_MS, _MAX_MS = c.DOWN_AFTER_LIMITS_MS
 _APPLICATIONS = Option(
     _list_of(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
     "names of applications, separated by commas, or none",
+    entries=_words,
 )
 _ANNOTATIONS = Option(
     exposure.parse_annotations,
     f"nothing, or up to {exposure.MAX_ANNOTATION_LENGTH} characters of Kubernetes "
     "annotations: key=value,key=value or, for values with commas or spaces, a JSON object "
     'such as {"example.com/internal": "true"}',
+    entries=_pairs,
 )
 _SCHEDULE = Option(
     lambda text: schedule.parse(text) if text else "",
@@ -250,7 +273,9 @@ OPTIONS: Mapping[str, Option] = {
     # The upper bound keeps Redis from hanging. If the OS refuses the open-file limit needed for
     # maxclients, Redis blocks while it retries with gradually lower limits.
     "maxclients": Option(
-        _number_from(100, 10**6), "a number from 100 to 1000000", setting="maxclients"
+        _number_from(MIN_CLIENTS, 10**6),
+        f"a number from {MIN_CLIENTS} to 1000000",
+        setting="maxclients",
     ),
     "notify-keyspace-events": Option(
         _events,
@@ -298,7 +323,9 @@ OPTIONS: Mapping[str, Option] = {
     "applications-without-password": _APPLICATIONS,
     "applications-without-tls": _APPLICATIONS,
     "pause-after-unit-refresh": Option(_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
-    "metrics-keys": Option(metrics_keys.normalise, metrics_keys.VALID_VALUES),
+    "metrics-keys": Option(
+        metrics_keys.normalise, metrics_keys.VALID_VALUES, entries=metrics_keys.entries
+    ),
     "backup-key": Option(),
     "backup-retention": Option(
         lambda text: None if schedule.parse_retention(text) is None else text,
@@ -311,7 +338,7 @@ OPTIONS: Mapping[str, Option] = {
     "tls-client-ca": Option(),
     "enable-tls": Option(controls="tls-.*"),
     "certificate-extra-sans": Option(
-        _list_of(_host), "ASCII hostnames and IP addresses, separated by commas"
+        _list_of(_host), "ASCII hostnames and IP addresses, separated by commas", entries=_words
     ),
 }
 """Every option of ``config.yaml``."""
@@ -369,16 +396,23 @@ def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
         checked = [option.read(value) for value in values]
         found[name] = next(value for value in checked if value is not None)
         if checked[0] is None:
-            problem = problem or _invalid_message(name, values[0], option.valid_values)
+            entry = option.faulty_entry(values[0])
+            form = messages.BAD_SETTING if entry is None else messages.BAD_ENTRY
+            problem = problem or _invalid_message(
+                name, values[0] if entry is None else entry, option.valid_values, form
+            )
     return found, problem
 
 
-def _invalid_message(name: str, value: object, valid_values: str) -> str:
+def _invalid_message(
+    name: str, value: object, valid_values: str, form: str = messages.BAD_SETTING
+) -> str:
     text = str(value)
     if len(text) > _MAX_SHOWN:
-        text = f"{text[:_MAX_SHOWN]}..."
+        # The fault is often at the end, as with a port after a hostname.
+        text = f"{text[: _MAX_SHOWN // 2]}...{text[-_MAX_SHOWN // 2 :]}"
     shown = json.dumps(text, ensure_ascii=False)
-    return messages.BAD_SETTING.format(option=name, value=shown, valid_values=valid_values)
+    return form.format(option=name, value=shown, valid_values=valid_values)
 
 
 def primary_name(

@@ -7,11 +7,16 @@ Settings derived from options are applied to a running Redis once. A manual chan
 option changes or Redis restarts, and is reported in the status.
 """
 
+import re
+
 import constants as c
 import messages
+from core.parsers.options import MIN_CLIENTS
 from core.state import ClusterState
+from core.steps import SetRedis
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.server_setup import Setting
+from errors import RefusedError
 
 FAILOVER_TIMEOUT_MS = "4000"
 """Sentinel repeats a failed election or failover after twice this time."""
@@ -131,6 +136,17 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
 
 
 # Status messages
+
+
+def refusal_status(step: SetRedis, error: RefusedError) -> str:
+    """Return why Redis refused a setting. ``maxclients`` includes ``CLIENTS_ROOM`` there."""
+    limit = re.search(r"try with (\d+)", error.reply)
+    if step.name != "maxclients" or limit is None:
+        return messages.REFUSED_SETTING.format(reason=error)
+    value, most = (int(each) - c.CLIENTS_ROOM for each in (step.value, limit[1]))
+    if most < MIN_CLIENTS:
+        return messages.TOO_FEW_FILES
+    return messages.TOO_MANY_CLIENTS.format(value=value, most=most)
 
 
 def client_limit_note(state: ClusterState) -> str | None:

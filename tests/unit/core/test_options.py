@@ -171,7 +171,7 @@ WRONG = [
     ("tcp-keepalive", 2**31),
     ("slowlog-log-slower-than", -2),
     ("applications-without-password", "shop/0"),
-    ("certificate-extra-sans", "redis.example.com, b\u00fccher.example.com"),
+    ("certificate-extra-sans", "b\u00fccher.example.com"),
     ("certificate-extra-sans", "https://redis.example.com"),
     ("certificate-extra-sans", "10.0.0.256"),
     ("certificate-extra-sans", "10.0.0.0/24"),
@@ -186,7 +186,9 @@ def test_invalid_value_is_reported_and_last_valid_one_kept(option: str, value: A
     accepted, problem = options.accept({**good, "maxclients": 500, option: value}, record)
     assert accepted == record | ({} if option == "maxclients" else {"maxclients": "500"})
     text = str(value)
-    shown = json.dumps(text if len(text) <= 30 else f"{text[:30]}...", ensure_ascii=False)
+    shown = json.dumps(
+        text if len(text) <= 30 else f"{text[:15]}...{text[-15:]}", ensure_ascii=False
+    )
     assert problem is not None
     assert problem.startswith(f"{option} cannot be {shown}: set it to ")
 
@@ -207,7 +209,7 @@ def test_primary_name_is_immutable():
     for wrong in ("my primary", "größe", "a;b", ".a", "a" * 101):
         assert named(wrong, None) == (None, None), "an invalid name must prevent bootstrap"
         problem = options.accept({**DEFAULTS, "primary-name": wrong}, DEFAULTS)[1]
-        shown = wrong if len(wrong) <= 30 else f"{wrong[:30]}..."
+        shown = wrong if len(wrong) <= 30 else f"{wrong[:15]}...{wrong[-15:]}"
         assert problem and problem.startswith(
             f'primary-name cannot be "{shown}": set it to letters'
         )
