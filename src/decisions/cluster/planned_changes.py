@@ -138,6 +138,13 @@ def _is_restoring(state: ClusterState) -> bool:
     return backup_progress.loading(state) is not None
 
 
+def _is_switchover(state: ClusterState) -> bool:
+    """Whether a Sentinel moves the role away from a primary that is up, at an agent's request."""
+    views = state.sentinels.values()
+    is_down = any(view.primary_down_ms for view in views)
+    return state.handing_over and state.failing_over and not is_down
+
+
 def _asked(state: ClusterState) -> set[str]:
     if state.queried_all:
         return set(state.planned)
@@ -147,6 +154,9 @@ def _asked(state: ClusterState) -> set[str]:
 
 
 def _flagged_down(state: ClusterState) -> set[str]:
+    if state.handing_over or state.failing_over:
+        # A Redis closes the Sentinels' connections when it gets a new primary.
+        return set()
     known = state.own_sentinel.replicas if state.own_sentinel else ()
     return {each.host for each in known if each.down and each.host in state.planned}
 
@@ -188,7 +198,7 @@ def _has_majority(state: ClusterState) -> bool:
 def goes_well(state: ClusterState) -> bool:
     """Whether a planned change is in progress, and explains all that is missing."""
     restarted = _restarted(state)
-    is_for_all = tls_rollout.is_switching(state) or _is_restoring(state)
+    is_for_all = tls_rollout.is_switching(state) or _is_restoring(state) or _is_switchover(state)
     if state.shortages or not (_scaled(state) or restarted or is_for_all):
         return False
     if _is_deploying(state):

@@ -149,6 +149,18 @@ def test_scale_down_hides_no_fault(state: ClusterState, diagnosis: str):
     assert app(state).startswith(diagnosis)
 
 
+@pytest.mark.parametrize(
+    "state", [SCALED_DOWN, with_redis(at_rest(), h0=primary(handover_locks=1))]
+)
+def test_switchover_is_no_fault_although_it_disconnects_sentinels(state: ClusterState):
+    known = tuple(replace(each, down=True) for each in state.own_sentinel.replicas)
+    state = all_sentinels(state, failing_over=True, replicas=known)
+    follower = replace(state, host=H1, is_leader=False, queried_all=False)
+    assert list(status.unit_statuses(follower)) == [ops.ActiveStatus()]
+    assert "Failover" not in app(state)
+    assert "Failover" in app(all_sentinels(with_redis(state, h0=None), primary_down_ms=5000))
+
+
 def rolling(state: ClusterState) -> ClusterState:
     """Return a rollout that has replaced the highest pod."""
     refresh = Refresh(Phase.STARTING, state.planned[-1], state.planned[-1:], len(state.planned))
