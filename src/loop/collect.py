@@ -124,7 +124,6 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         failover_quorum=QuorumView(
             hook.options.is_on("failover-quorum"),
             Activation.decode(hook.peers.app_data(c.QUORUM_KEY)),
-            is_refreshing=hook.version != hook.peers.app_data(c.CHARM_KEY),
         ),
     )
     first = hook.first_state = hook.first_state or state

@@ -46,6 +46,7 @@ OWN_RIGHTS = "each revision derives the permissions of clients from their stored
 REASONS = {
     "*/peers/charm": "the recorded charm version changes",
     "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have reserved slots",
+    "*/redis.conf/repl-timeout": "replication links outlast a busy primary",
     "*/rights/relation-*": OWN_RIGHTS,
     "*/redis-relation/rights/default": OWN_RIGHTS,
     "*/exposed/rights/reports": OWN_RIGHTS,

@@ -65,15 +65,8 @@ class QuorumView(Value):
     """The ``failover-quorum`` option is enabled."""
     recorded: Activation = Activation()
     report: QuorumReport | None = None
-    is_refreshing: bool = False
-    """This unit's charm digest differs from the one in the application databag, as in a
-    refresh."""
 
     @property
     def activation(self) -> int:
         """How many times ``failover-quorum`` has been turned on, or 0 while it is off."""
-        # A refresh may be a rollback to charm version 4 or older, which lacks the option and never
-        # clears ``is_on`` in the peer databag. So during a refresh, trust ``is_on`` only if the
-        # option is still enabled.
-        is_left_over = self.is_refreshing and not self.is_wanted
-        return self.recorded.number if self.recorded.is_on and not is_left_over else 0
+        return self.recorded.number if self.recorded.is_on else 0

@@ -89,8 +89,6 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         elif not is_published:
             yield SetUnitData(c.PLAIN_PORT_KEY, "true")
         return
-    if has_tls and state.clients.has_plain_port and not state.tls.clients.recorded.is_on:
-        return  # The option is empty. The leader moves the clients first.
     # Turning TLS off closes the old connections itself, once the clients have moved.
     if has_tls and (is_published or port == c.PLAIN_PORT):
         yield ClosePlainPort()

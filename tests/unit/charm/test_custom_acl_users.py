@@ -159,8 +159,7 @@ def test_permissions_are_limited_to_key_prefix(entries: list[list[str]], rules: 
     assert (found.rules, found.problem) == (rules, problem)
 
 
-def test_custom_acl_users_are_hidden_from_older_revisions():
-    """An older revision would grant them full access, or fail on their previous password."""
+def test_custom_acl_users_are_stored_under_their_own_keys():
     plain = passwords.generate({})
     user = acl_rules.request_user(USER, "shop:*", "+get ~shop:*", version=1)
     with_user = password_rotation.with_relation_users(plain, {user: "old"}, gone=())

@@ -203,18 +203,11 @@ def test_actions_are_unaffected_by_dropped_options(juju: Juju, rollback: Rollbac
     assert failure() == usual
 
 
-def test_refresh_ignores_stale_failover_quorum_state_left_by_rollback(juju: Juju):
+def test_refreshed_unit_enforces_failover_quorum_until_the_leader_turns_it_off(juju: Juju):
     juju.app_data[c.QUORUM_KEY] = Activation(1, True).encode()
-
-    def is_enforced() -> bool:
-        juju.update_status(2)
-        return bool(juju.agent_config(2, c.REDIS).get("failoverQuorum"))
-
-    assert is_enforced(), "outside a refresh, the recorded activation applies"
     juju.charms[2] = "a-later-one"
-    assert not is_enforced()
-    juju.config = {"failover-quorum": True}
-    assert is_enforced()
+    juju.update_status(2)
+    assert juju.agent_config(2, c.REDIS)["failoverQuorum"]
 
 
 def test_lines_that_repeat_own_values_are_not_recorded(juju: Juju):
