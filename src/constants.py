@@ -33,6 +33,8 @@ STARTED_EMPTY_KEY = "started-empty"
 SERVICE_HOST_KEY = "one-name"
 """The hostname of the Kubernetes Service that routes to the primary; empty until it does, and
 if Kubernetes refuses it."""
+REPLICAS_HOST_KEY = "replicas-service"
+"""The hostname of the Kubernetes Service that routes to the replicas; empty if there is none."""
 EXPOSURE_KEY = "exposure"
 """In the application databag, the state of external access (``ExposureRecord``). In a unit
 databag, a flag that says that the unit's pod agent may create external Services."""

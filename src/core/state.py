@@ -64,6 +64,8 @@ class ClientsView(Value):
     """The clients on the ``valkey-client`` endpoint. Collected only on the leader."""
     name: str = ""
     """The hostname of the primary Service; empty until it routes, or if it is impossible."""
+    replicas_name: str = ""
+    """The hostname of the replicas' Service; empty if there is none."""
     open_to: frozenset[str] = frozenset()
     """The applications listed in the ``applications-without-password`` option."""
     without_tls: frozenset[str] = frozenset()

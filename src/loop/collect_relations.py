@@ -97,6 +97,7 @@ def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
         related=related,
         valkey=valkey,
         name=hook.peers.app_data(c.SERVICE_HOST_KEY),
+        replicas_name=hook.peers.app_data(c.REPLICAS_HOST_KEY),
         open_to=frozenset(filter(None, open_to)),
         without_tls=apps_without_tls(hook),
         has_plain_port=bool(hook.peers.app_data(c.PLAIN_PORT_KEY)),

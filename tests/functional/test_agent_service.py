@@ -166,7 +166,10 @@ class Server:
 
     def wait_for_route(self, number: int) -> None:
         wanted = {"leadsTo": HOSTS[number], "error": "", "forbidden": False}
-        wait_until(lambda: self.report == wanted, f"the Service routes to pod {number}")
+        wait_until(lambda: self._routing() == wanted, f"the Service routes to pod {number}")
+
+    def _routing(self) -> dict:
+        return {key: value for key, value in self.report.items() if key != "hasReplicas"}
 
     def wait_for_error(self) -> dict:
         wait_until(lambda: bool(self.report.get("error")), "an error is reported")
@@ -500,13 +503,22 @@ def test_slow_webhook_is_waited_for_and_then_skipped(server: Server):
 
 def test_role_services_are_created_with_trust(server: Server):
     server.trusted = True
-    server.start()
-    wait_until(lambda: len(server.objects.of_kind("services")) == 3, "two Services are created")
+    server.start_and_route()
+    # Clients get their addresses with the first report.
+    assert server.view.has_replicas and len(server.objects.of_kind("services")) == 3
     made = server.objects.get("services", f"{APP}-replicas")
     assert made["metadata"]["ownerReferences"] == [OWNER]
     assert made["spec"]["ports"][0]["port"] == 6379
     assert server.selector(f"{APP}-replicas") == {NAME_LABEL: APP, "role": "replica"}
     assert server.selector(f"{APP}-primary") == {NAME_LABEL: APP, "role": "primary"}
+
+
+def test_replicas_service_of_another_application_is_not_reported(server: Server):
+    spec = {"selector": {NAME_LABEL: f"{APP}-replicas"}, "ports": [{"port": 6379}]}
+    server.objects.make("services", NAMESPACE, f"{APP}-replicas", {}, spec=spec)
+    server.trusted = True
+    server.start_and_route()
+    assert not server.view.has_replicas
 
 
 @pytest.mark.extended

@@ -58,6 +58,8 @@ class ServiceView(AgentReport):
     while this pod agent does not manage the external Services."""
     is_public: bool = False
     """A user has made the primary Service itself reachable from outside the cluster."""
+    has_replicas: bool = False
+    """The Service ``APP-replicas`` exists. Known only together with ``leads_to``."""
 
 
 class UndoneReplicaOf(AgentReport):

@@ -16,8 +16,16 @@ from core.steps import Requeue, SetAppData, Step
 from decisions.health import primary_of
 
 
-def service_host(state: ClusterState) -> str:
-    return f"{state.app}.{state.host.split('.', 2)[2]}" if state.host.count(".") > 1 else state.app
+def service_host(state: ClusterState, suffix: str = "") -> str:
+    name = state.app + suffix
+    return f"{name}.{state.host.split('.', 2)[2]}" if state.host.count(".") > 1 else name
+
+
+def replica_hosts(state: ClusterState, port: int) -> list[str]:
+    """Return the hosts for reads: the replicas' Service if it has this port, else their pods."""
+    pods = [host for host in state.planned if host != primary_of(state)]
+    has_service = state.clients.name and state.clients.replicas_name and port == c.REDIS_PORT
+    return [state.clients.replicas_name] if pods and has_service else pods
 
 
 def client_host(state: ClusterState, is_served: bool) -> str | None:
@@ -30,10 +38,16 @@ def client_host(state: ClusterState, is_served: bool) -> str | None:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Record the Service's hostname once it routes to the primary, until Kubernetes refuses."""
+    """Record the Service's hostname once it routes to the primary, until Kubernetes refuses.
+
+    The Services are recorded because the agent of a new leader's pod may not have seen them yet.
+    """
     report, primary = state.service, primary_of(state)
     if primary is None:
         return
+    replicas_name = service_host(state, "-replicas") if report.has_replicas else ""
+    if report.leads_to and state.clients.replicas_name != replicas_name:
+        yield SetAppData(c.REPLICAS_HOST_KEY, replicas_name)
     if report.leads_to == primary:
         if state.clients.name != service_host(state):
             yield SetAppData(c.SERVICE_HOST_KEY, service_host(state))

@@ -149,7 +149,7 @@ def _answer(
     primary = primary_of(state)
     assert primary
     authorities = tls_rollout.ca_bundle_of(state, primary)
-    replicas = (host for host in state.planned if host != primary)
+    replicas = primary_service.replica_hosts(state, address.port)
     values = {
         valkey_interface.RESOURCE: request.resource,
         request.alias: request.resource,

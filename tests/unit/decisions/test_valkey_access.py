@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import random
 
+import pytest
 from msgspec.structs import replace
 
 import constants as c
@@ -20,7 +21,7 @@ from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
 from decisions import plan
-from decisions.clients import client_access
+from decisions.clients import client_access, primary_service
 from decisions.clients.client_access import RevokeSecret
 from decisions.clients.valkey_clients import Reply
 from decisions.security import password_rotation
@@ -136,6 +137,21 @@ def test_external_addresses_are_given_only_on_request():
     # A request that becomes invalid keeps its external addresses.
     broken = replace(SERVED, requests=(), problem="bad", answers={ID: reply.answers[0]})
     assert plan.next_steps(exposure.exposed(base=related_to(broken))) == ()
+
+
+@pytest.mark.parametrize("service", [ServiceView(H0, has_replicas=True), ServiceView()])
+def test_read_only_endpoint_is_replicas_service_while_it_exists(service: ServiceView):
+    host = f"{NAME}-replicas"
+    found = related_to(SERVED, service=ServiceView(H0, has_replicas=True))
+    assert plan.next_steps(found) == (SetAppData(c.REPLICAS_HOST_KEY, host),)
+    # The record also holds while the agent of a new leader has not reported.
+    state = replace(found, service=service, clients=replace(found.clients, replicas_name=host))
+    values = VALUES | {valkey_interface.READ_ONLY: f"{host}:6379"}
+    assert plan.next_steps(state) == (Reply(1, (replace(ANSWER, values=values),), ()),)
+    deleted = replace(state, service=ServiceView(H0))
+    assert SetAppData(c.REPLICAS_HOST_KEY, "") in plan.next_steps(deleted)
+    assert primary_service.replica_hosts(state, c.PLAIN_PORT) == [H1, H2]
+    assert primary_service.replica_hosts(replace(state, planned=(H0,)), c.REDIS_PORT) == []
 
 
 def test_single_unit_publishes_no_read_only_endpoints():

@@ -110,7 +110,7 @@ def test_helpers_status_is_decoded():
     external = {"id": "i", "isKnown": False, "isClosed": True, "primary": ["a:1"], "replicas": []}
     external |= {"pending": "p", "needsTrust": True, "error": "e" * 999, "isRefused": True}
     service = {"leadsTo": H1, "error": "e", "forbidden": True, "external": external}
-    service |= {"hasExternal": True, "isPublic": True}
+    service |= {"hasExternal": True, "isPublic": True, "hasReplicas": True}
     refresh = {"phase": "paused", "pod": "a", "refreshed": ["b"], "pods": 3, "oldImage": "i"}
     refresh |= {"ahead": ["c"], "withoutHooks": ["d"], "keepsCharm": True, "option": "memory"}
     maintenance = {
@@ -123,7 +123,7 @@ def test_helpers_status_is_decoded():
     text = json.dumps({"service": service, "maintenance": maintenance})
     found = agent_reports.helpers_status(text)
     report = ExternalReport("i", False, True, ("a:1",), (), "p", True, "e" * 200, True)
-    assert found.service == ServiceView(H1, "e", True, report, True, True)
+    assert found.service == ServiceView(H1, "e", True, report, True, True, True)
     assert found.maintenance == MaintenanceView(
         is_forbidden=True,
         refresh=Refresh(Phase.PAUSED, "a", ("b",), 3, "i", ("c",), ("d",), True, "memory"),

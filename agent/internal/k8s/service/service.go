@@ -37,6 +37,8 @@ type Report struct {
 	Error     string `json:"error"`              // why the Service cannot be routed to the current primary; empty on success
 	Forbidden bool   `json:"forbidden"`          // Kubernetes refuses the changes, so the Service is impossible
 	IsPublic  bool   `json:"isPublic,omitempty"` // a user has made the Service reachable from outside the cluster
+
+	HasReplicas bool `json:"hasReplicas,omitempty"` // APP-replicas exists, and selects this application's replicas
 }
 
 // controller holds the state of the primary Service loop.
@@ -52,6 +54,7 @@ type controller struct {
 	failures     errlog.Log
 
 	isPublic    bool            // at the last reconcile that read the Service
+	hasReplicas bool            // likewise
 	downPrimary string          // the last primary that the local Sentinel reported as down, until it is a healthy primary again
 	restores    chan<- struct{} // wakes keepRestored
 
@@ -185,12 +188,13 @@ func (k *controller) recordFailure(primary string, err error) {
 // publish writes the report if it has changed, and notifies the charm of every change except that of the primary or of an error's text.
 func (k *controller) publish(report Report) {
 	before := k.report
-	report.IsPublic = k.isPublic
+	report.IsPublic, report.HasReplicas = k.isPublic, k.hasReplicas
 	if k.report = report; report == before {
 		return
 	}
 	k.file.setPrimary(report)
-	if (report.Error == "") != (before.Error == "") || report.Forbidden != before.Forbidden || report.IsPublic != before.IsPublic {
+	isServiceChanged := report.IsPublic != before.IsPublic || before.RoutesTo != "" && report.HasReplicas != before.HasReplicas
+	if (report.Error == "") != (before.Error == "") || report.Forbidden != before.Forbidden || isServiceChanged {
 		notify.Charm(notify.Now)
 	}
 }
@@ -237,10 +241,17 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 			}
 		}
 	}
+	replicas := services[c.App+"-replicas"].Spec.Selector
+	k.hasReplicas = replicas[kube.NameLabel] == c.App && replicas[roleLabel] == replicaRole
 	if primary == c.Host && time.Since(k.createdAt) >= createInterval {
 		k.createdAt = time.Now()
-		// Create missing Services in the background, because Juju's admission webhook may be slow.
-		go k.createServices(ctx, c, api, services, pod)
+		if k.report.RoutesTo == "" {
+			// Clients get their addresses with the first report, and many read them only once.
+			k.hasReplicas = k.createServices(ctx, c, api, services, pod) || k.hasReplicas
+		} else {
+			// Juju's admission webhook may be slow.
+			go k.createServices(ctx, c, api, services, pod)
+		}
 	}
 	// The routing is right even if this fails, and every agent tries again with its next reconcile.
 	k.failures.Record(announceUnjoined(ctx, api, c.App, pods), "nodes: the disruption budget may still count a pod without data")
@@ -251,7 +262,7 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 // deleted with the application.
 func (k *controller) createServices(
 	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Service, pod kube.Pod,
-) {
+) (hasCreatedReplicas bool) {
 	defer api.CloseIdleConnections()
 	for name, role := range internalRoles(c) {
 		if _, exists := existing[name]; exists {
@@ -270,10 +281,12 @@ func (k *controller) createServices(
 			"spec": spec,
 		})
 		if errors.Is(err, kube.ErrForbidden) {
-			return // Creating Services needs "juju trust". The APP-primary and APP-replicas Services are optional.
+			return false // Creating Services needs "juju trust". The APP-primary and APP-replicas Services are optional.
 		}
 		k.failures.Record(err, "primary Service: a Service cannot be created", "name", name)
+		hasCreatedReplicas = hasCreatedReplicas || err == nil && role == replicaRole
 	}
+	return hasCreatedReplicas
 }
 
 // internalRoles maps the names of the agent's internal Services to their roles.
