@@ -16,11 +16,14 @@ status:
 get-initial-admin-password:
   description: |
     Return the username and password of the Redis administrator. The user is "default", or "admin" if
-    Redis has ever admitted clients without a password.
+    Redis has ever admitted clients without a password. Everyone with read access to the model can
+    read the result, so prefer the key redis-password of the application's secret "credentials".
   additionalProperties: false
 
 get-sentinel-password:
-  description: Return the password of the user "default" on Sentinel.
+  description: |
+    Return the password of the user "default" on Sentinel. Everyone with read access to the model can
+    read the result, so prefer the key sentinel-password of the application's secret "credentials".
   additionalProperties: false
 
 get-follower-credentials:
@@ -28,7 +31,7 @@ get-follower-credentials:
     Return the credentials that a standby (another application of this charm) needs to replicate from
     this one: the keys for its replicate-from secret. The first call creates the user
     charmed-follower, which can replicate all data and, during a promotion, fence this application.
-    Run it on the leader.
+    Run it on the leader. Everyone with read access to the model can read the result.
   params:
     rotate:
       type: boolean
@@ -286,6 +289,12 @@ rotate-passwords:
         default, all of them except those that the system-users option sets. Or the user of a related
         application, such as relation-3 or, for valkey-client, relation-3-REQUEST: its old password
         stays valid until all units of that application use the new one.
+    revoke:
+      type: boolean
+      default: false
+      description: |
+        For the leaked password of a related application: end all earlier passwords of the user at
+        once, and close its connections. The application fails until it has read the new password.
     client-certificate:
       type: boolean
       default: false

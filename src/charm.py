@@ -19,6 +19,7 @@ from typing import cast
 import ops
 
 import constants as c
+from context import app_secrets
 from context.hook import Hook, Memory
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop
@@ -92,6 +93,8 @@ class RedisK8sCharm(ops.CharmBase):
         framework.observe(on.upgrade_charm, self._open_ports)
         framework.observe(on.config_changed, self._open_ports)
         framework.observe(on.config_changed, self._signal_trust)
+        framework.observe(on.secret_changed, self._release_client_secrets)
+        framework.observe(on.update_status, self._release_client_secrets)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
@@ -194,6 +197,14 @@ class RedisK8sCharm(ops.CharmBase):
         shown = self.unit.status
         if upcoming != [shown] and not isinstance(shown, ops.ErrorStatus | ops.UnknownStatus):
             self.unit.status = shown
+
+    def _release_client_secrets(self, event: ops.EventBase) -> None:
+        """Let a rotation end although this unit has read the client's secret."""
+        # Juju may leave out the label of a client's secret, so only this one is ruled out.
+        if isinstance(event, ops.SecretChangedEvent) and event.secret.label == c.SECRET_LABEL:
+            return
+        if self._hook.credentials:
+            app_secrets.release_awaited(self.model, self._hook.credentials)
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
         # No unit tracks this revision any more, so delete its passwords and keys from Juju.

@@ -126,6 +126,8 @@ class Actions(ops.Object):
         require_leader(self._hook)
         state, user = collect(self._hook), plain(event.params.get("user", ""))
         credentials, chosen = state.credentials, state.passwords.wanted
+        if event.params.get("revoke") and not acl.is_relation_user(user):
+            raise ActionError(messages.REVOKE_NEEDS_RELATION_USER)
         if event.params.get("client-certificate"):
             return self._replace_client_certificate(state, user)
         if acl.is_relation_user(user):
@@ -133,6 +135,8 @@ class Actions(ops.Object):
             if user not in users:
                 existing = ", ".join(users) or "none"
                 raise ActionError(messages.NO_SUCH_RELATION.format(user=user, users=existing))
+            if event.params.get("revoke"):
+                return self._revoke_passwords(state, user)
         elif user and user not in acl.NAMES:
             names = ", ".join(acl.NAMES)
             raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
@@ -152,6 +156,12 @@ class Actions(ops.Object):
         execute(self._hook, password_rotation.RenewPasswords(tuple(names)), state)
         schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
         return {"users": ", ".join(names)}
+
+    def _revoke_passwords(self, state: ClusterState, user: str) -> dict[str, str]:
+        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
+        execute(self._hook, password_rotation.RevokePasswords(user), state)
+        silent = {*state.planned} - (state.redis.keys() & state.sentinels.keys())
+        return {"users": user} | ({"unreachable": state.units(silent)} if silent else {})
 
     def _replace_client_certificate(self, state: ClusterState, user: str) -> dict[str, str]:
         if user:

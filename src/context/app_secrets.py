@@ -3,8 +3,9 @@
 
 """Creates, grants and removes the Juju secrets that this charm shares with related applications.
 
-The leader never reads the content of these secrets. Reading would make the leader track a secret
-revision, and Juju does not report a tracked revision as obsolete.
+A unit that reads such a secret tracks that revision, and Juju does not report a tracked revision
+as obsolete. So the charm avoids reading them. The TLS library and operators do read them, and
+``release_awaited`` then moves the unit on.
 
 Granting a secret to a dying relation makes the hook fail. If every retry of the hook repeated the
 grant, the unit would never get to relation-broken. Two rules prevent that loop. A secret is not
@@ -12,6 +13,7 @@ granted again once its ID is in the relation databag. A failed grant is not repe
 seconds.
 """
 
+import logging
 import time
 from collections.abc import Mapping
 
@@ -20,7 +22,11 @@ from ops import hookcmds
 
 from context.hook import Hook
 from context.peers import translate_secret_errors
+from core.acl_policy.acl import Credentials, is_valkey_user
+from core.values import valkey_interface
 from errors import SecretError
+
+logger = logging.getLogger(__name__)
 
 HOLD_S = 60.0
 """The minimum time between two attempts to grant the same secret.
@@ -63,6 +69,16 @@ def revoke(hook: Hook, label: str) -> None:
     if secret_id := _find(hook.model, label):
         hookcmds.secret_remove(secret_id)
     hook.memory.granted.pop(label, None)
+
+
+def release_awaited(model: ops.Model, credentials: Credentials) -> None:
+    """Stop tracking the secret revisions whose end a rotation waits for. Any unit may do this."""
+    for user in filter(is_valkey_user, credentials.previous):
+        label = valkey_interface.label_of(user, valkey_interface.USER)
+        try:
+            hookcmds.secret_get(label=label, refresh=True)
+        except hookcmds.Error as e:
+            logger.warning("Cannot release the earlier revision of %s: %s", label, e.stderr)
 
 
 def _find(model: ops.Model, label: str) -> str | None:

@@ -160,6 +160,14 @@ def _renew_passwords(step: rotation.RenewPasswords, hook: Hook, state: ClusterSt
     _write_credentials(hook, rotation.begin(state.credentials, new).credentials)
 
 
+def _revoke_passwords(step: rotation.RevokePasswords, hook: Hook, state: ClusterState) -> None:
+    assert state.credentials
+    new = rotation.with_only_password(state.credentials, step.user, passwords.new_password())
+    _write_credentials(hook, new)
+    everywhere = rotation.CreateUsersOnPeers((step.user,), (*state.redis,), (*state.sentinels,))
+    _create_users(everywhere, new, state.access)
+
+
 def _renew_certificate(_: rotation.RenewCertificate, hook: Hook, state: ClusterState) -> None:
     assert state.credentials
     seeds = replace(state.credentials.certificate, next=passwords.new_password())
@@ -175,9 +183,9 @@ def _write_credentials(hook: Hook, credentials: Credentials) -> None:
     hook.credentials_written = credentials
 
 
-def _create_users(step: rotation.CreateUsersOnPeers, _: Hook, state: ClusterState) -> None:
-    credentials, access = rotation.for_clients(state), state.access
-
+def _create_users(
+    step: rotation.CreateUsersOnPeers, credentials: Credentials | None, access: Access
+) -> None:
     def create(node: tuple[str, str]) -> None:
         assert credentials
         kind, host = node
@@ -302,7 +310,10 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     rotation.ChangeRelationUsers: _change_users,
     rotation.RenewPasswords: _renew_passwords,
     rotation.RenewCertificate: _renew_certificate,
-    rotation.CreateUsersOnPeers: _create_users,
+    rotation.RevokePasswords: _revoke_passwords,
+    rotation.CreateUsersOnPeers: lambda step, _, state: _create_users(
+        step, rotation.for_clients(state), state.access
+    ),
     rotation.RestoreUsers: _restore_users,
     rotation.SetUser: lambda step, _, state: _set_user(step, state, state.access),
     rotation.RemoveUser: lambda step, _, state: node_users.remove_user(

@@ -107,8 +107,11 @@ def label(relation_id: int, request_id: str, key: str) -> str:
     return f"{c.VALKEY_RELATION}.{relation_id}.{middle}{SECRETS[key]}.secret"
 
 
+def label_of(user: str, key: str) -> str:
+    relation_id, _, request_id = user.removeprefix(RELATION_USER_PREFIX).partition("-")
+    return label(int(relation_id), "" if request_id == "v0" else request_id, key)
+
+
 def labels_of(user: str) -> list[str]:
     """Return the labels of the secrets for a user."""
-    relation_id, _, request_id = user.removeprefix(RELATION_USER_PREFIX).partition("-")
-    request_id = "" if request_id == "v0" else request_id
-    return [label(int(relation_id), request_id, key) for key in SECRETS]
+    return [label_of(user, key) for key in SECRETS]

@@ -16,7 +16,7 @@ accept it, and is dropped only after all nodes have stopped using it.
 
 Nodes never authenticate as a relation user, so its rotation starts in the second state. The client
 gets the new password once all units have reached that state, and the previous password stays valid
-until the client has acknowledged the new one.
+until the client has acknowledged the new one. A leaked password is revoked without either wait.
 
 The units' client certificate is replaced in the same three states, each of which ends when every
 Redis and Sentinel has loaded it.
@@ -59,6 +59,14 @@ class RenewPasswords(Step):
     leader_only = True
 
     users: tuple[str, ...]
+
+
+class RevokePasswords(Step):
+    """Replace all passwords of a relation user at once, also on the nodes that answer."""
+
+    leader_only = True
+
+    user: str
 
 
 class RenewCertificate(Step):
@@ -349,6 +357,14 @@ def _with_current_passwords(credentials: Credentials, new: Mapping[str, str]) ->
             for user in credentials.relation_users
         ),
     )
+
+
+def with_only_password(credentials: Credentials, user: str, password: str) -> Credentials:
+    """Make ``password`` the only one of a relation user, without disturbing a rotation."""
+    assert acl.is_relation_user(user)
+    previous = {name: text for name, text in credentials.previous.items() if name != user}
+    changed = _with_current_passwords(credentials, {user: password})
+    return replace(changed, next=credentials.next, previous=previous)
 
 
 def with_relation_users(

@@ -5,13 +5,16 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import time
 from collections.abc import Callable
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 
+import constants as c
 import messages
 from tests.lab.clients.helpers.relations import (
     MANY_LIMIT_S,
@@ -30,6 +33,7 @@ from tests.lab.clients.helpers.relations import (
 from tests.lab.clients.helpers.tenants import FORMS, Tenant
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.stub_client import STUB_CLIENT, VALKEY_ENDPOINTS
+from tests.lab.security.helpers.certificates import CHARM as CA_CHARM
 from tests.lab.security.helpers.checks import enable_tls
 from trials.ca import CertificateAuthority
 
@@ -53,6 +57,53 @@ def test_password_rotation_revokes_old_password_without_client_errors(
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("has_new_leader", [False, True])
+def test_rotation_ends_after_tls_library_has_read_the_secret(
+    trio: Cluster, folder: Path, has_new_leader: bool
+):
+    tenant = Tenant(trio, "reader", folder, "v1")
+    trio.model.deploy(CA_CHARM, app="ca")
+    trio.model.integrate(f"{APP}:certificates", "ca:certificates")
+    tenant.integrate()
+    trio.until(tenant.not_served)
+    trio.settle()
+    trio.model.remove_application("ca")
+    leader = trio.leader()
+
+    def unread() -> list[str]:
+        secrets = valkey_secrets(trio).items()
+        return [label for label, secret in secrets if leader not in secret["consumers"]]
+
+    trio.until(unread)
+    if has_new_leader:
+        trio.model.elect(next(unit for unit in trio.units() if unit != leader))
+    trio.settle()
+    change_password(trio, tenant)
+    tenant.remove()
+    trio.until(lambda: valkey_leftovers(trio) + tenant.still_exists())
+
+
+@pytest.mark.long
+def test_revoked_password_ends_with_the_action_and_client_gets_a_new_one(
+    trio: Cluster, tenant: Tenant
+):
+    tenant.integrate()
+    trio.until(tenant.not_served)
+    trio.settle()
+    url = urlsplit(tenant.connection()["url"])
+    digest = hashlib.sha256(str(url.password).encode()).hexdigest()
+    assert all(digest in str(rules) for rules in client_users(trio).values())
+    params = {"user": url.username, "revoke": True}
+    assert trio.model.run(trio.leader(), "rotate-passwords", params).status == "completed"
+    assert digest not in str(client_users(trio))
+    since_s = time.monotonic()
+    trio.until(lambda: tenant.not_served(since_s))
+    trio.settle()
+    assert url.password not in tenant.connection()["url"]
+    assert digest not in str(client_users(trio)) and tenant.lost() == []
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("fault", [kill_primary_process, switch_over, kill_primary_pod, refresh])
 def test_client_keeps_writing_through_primary_change(
     trio: Cluster, tenant: Tenant, fault: Callable[[Cluster], None]
@@ -69,6 +120,25 @@ def test_client_keeps_writing_through_primary_change(
         return [f"it reads from {readers}"] if host in readers else []
 
     trio.until(stale)
+
+
+@pytest.mark.long
+def test_first_response_stays_true_through_switchover_with_trust(tmp_path: Path):
+    with Cluster("tenants-reads", tmp_path, service_delay_s=0.1) as cluster:
+        cluster.form(3)
+        cluster.model.trust(APP)
+        cluster.until(
+            lambda: [] if c.REPLICAS_HOST_KEY in cluster.peer_databags()[APP] else ["no Service"],
+            limit_s=MANY_LIMIT_S,
+        )
+        tenant = Tenant(cluster, "tenant", tmp_path, "v1")
+        tenant.integrate()
+        cluster.until(tenant.not_served)
+        first = tenant.response()
+        assert first["readers"] == f"{APP}-replicas.tenants-reads.svc.cluster.local:6379"
+        switch_over(cluster)
+        cluster.settle()
+        assert tenant.response() == first
 
 
 @pytest.mark.long

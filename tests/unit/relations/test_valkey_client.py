@@ -390,6 +390,41 @@ def test_new_leader_finishes_rotation(juju: Juju, served: FakeUsers):
     assert all(served.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
 
 
+@pytest.mark.parametrize("unit", [0, 1])
+def test_unit_that_has_read_client_secret_releases_old_revision(
+    juju: Juju, served: FakeUsers, unit: int
+):
+    """``ops.testing`` sends no secret-changed to an owner, as Juju does; the lab tests that."""
+    juju.action(0, "rotate-passwords", user=USER)
+    settle(juju)
+    (secret,) = [s for s in juju.client_secrets if s.label == label("user")]
+    assert secret.tracked_content != secret.latest_content
+    after = juju.update_status(unit)
+    assert after.get_secret(label=label("user")).tracked_content == secret.latest_content
+
+
+def test_revoking_ends_all_earlier_passwords_within_action(juju: Juju, served: FakeUsers):
+    juju.action(0, "rotate-passwords", user=USER)
+    settle(juju)
+    earlier = served.users[host(0), c.REDIS][USER]
+    # Neither this rotation, nor the one above, delays it.
+    juju.action(0, "rotate-passwords")
+    admin = juju_password(juju, "redis-password")
+    assert juju.action(0, "rotate-passwords", user=USER, revoke=True) == {"users": USER}
+    password = juju_password(juju, f"{USER}-password")
+    assert len(earlier) == 2 and acl.digest(password) not in earlier
+    assert all(served.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
+    juju.update_status(0)
+    assert secrets(juju)[label("user")]["password"] == password
+    assert json.loads(juju_password(juju, "next"))["admin"] != admin
+
+
+@pytest.mark.parametrize("params", [{}, {"user": "default"}, {"client-certificate": True}])
+def test_revoking_needs_relation_user(juju: Juju, params: dict[str, Any]):
+    with pytest.raises(testing.ActionFailed, match=messages.REVOKE_NEEDS_RELATION_USER):
+        juju.action(0, "rotate-passwords", revoke=True, **params)
+
+
 def test_obsolete_secret_revisions_are_removed(juju: Juju, served: FakeUsers):
     seen = []
     with pytest.MonkeyPatch.context() as patch:

@@ -22,9 +22,9 @@ class SecretTools:
             text = f'ERROR secret "{label}" not found'
             raise self.Error(returncode=1, cmd=["secret-info-get"], stderr=text) from None
 
-    def secret_get(self, id, refresh=False, peek=False):
+    def secret_get(self, id=None, label=None, refresh=False, peek=False):
         try:
-            return self.model._backend.secret_get(id=id, refresh=refresh, peek=peek)
+            return self.model._backend.secret_get(id=id, label=label, refresh=refresh, peek=peek)
         except ops.ModelError as e:
             text = "ERROR secret not found" if isinstance(e, ops.SecretNotFoundError) else str(e)
             raise self.Error(returncode=1, cmd=["secret-get"], stderr=text) from None
