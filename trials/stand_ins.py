@@ -151,6 +151,26 @@ def _add_secret(words: list[str]) -> int:
     return _lab(_current(), "add-secret", *map(content, words))
 
 
+def _show_secret(words: list[str]) -> int:
+    """Print the secrets with a label, in Juju's form."""
+    if words[1:] != ["--reveal", "--format", "json"]:
+        raise LabError("the lab has only juju show-secret LABEL --reveal --format json")
+    found = {
+        secret_id: {
+            "revision": secret["latest"],
+            "owner": secret["owner"],
+            "label": secret["label"],
+            "content": {"Data": secret["revisions"][str(secret["latest"])]},
+        }
+        for secret_id, secret in _current().secrets().items()
+        if secret["label"] == words[0]
+    }
+    if not found:
+        raise LabError(f'secret "{words[0]}" not found')
+    print(json.dumps(found))
+    return 0
+
+
 def _trust(words: list[str]) -> int:
     return _lab(_current(), "trust", *_split(words, "--scope")[1])
 
@@ -165,6 +185,7 @@ _TRANSLATED: dict[str, Callable[[list[str]], int]] = {
     "deploy": _deploy,
     "config": _config,
     "add-secret": _add_secret,
+    "show-secret": _show_secret,
     "trust": _trust,
     "status": _status,
 }

@@ -1,18 +1,23 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Every action logs its start and its outcome, and no secret."""
+"""Every action logs its start and its outcome, and no secret. Only three return one."""
 
 import pytest
 from ops import testing
 
-from constants import AGENT, SENTINEL
+from constants import AGENT, SECRET_LABEL, SENTINEL
 from tests.unit.support.juju import DECLARED, Juju
 
 REQUIRED_PARAMS = {
     "start-empty": {"application": "other"},
     "repair-data": {"bytes": 1},
     "choose-data": {"keep": "volume"},
+}
+PASSWORD_RESULTS = {
+    "get-initial-admin-password": "redis-password",
+    "get-sentinel-password": "sentinel-password",
+    "get-follower-credentials": "password",
 }
 
 
@@ -31,14 +36,23 @@ def test_every_action_logs_start_and_outcome(juju: Juju):
         assert lines == [f"Action {name} started", f"Action {name} {outcome}"]
 
 
-@pytest.mark.parametrize(
-    ("name", "key"),
-    [
-        ("get-initial-admin-password", "redis-password"),
-        ("get-sentinel-password", "sentinel-password"),
-        ("get-follower-credentials", "password"),
-    ],
-)
+@pytest.mark.parametrize("name", sorted(DECLARED["actions"].keys() - PASSWORD_RESULTS.keys()))
+def test_other_actions_return_no_password(juju: Juju, name: str):
+    refresh = testing.Exec([AGENT, "show-refresh"])
+    juju.set_container(0, SENTINEL, execs={refresh, *juju.container(0, SENTINEL).execs})
+    juju.action(0, "get-follower-credentials")
+    try:
+        shown = str(juju.action(0, name, **REQUIRED_PARAMS.get(name, {})))
+    except testing.ActionFailed as e:
+        shown = e.message
+    shown += str(juju.context(0).action_logs)
+    secret = juju.state(0).get_secret(label=SECRET_LABEL)
+    found = {**secret.tracked_content, **secret.latest_content}
+    passwords = [text for key, text in found.items() if key.endswith("password")]
+    assert passwords and not [each for each in passwords if each in shown]
+
+
+@pytest.mark.parametrize(("name", "key"), PASSWORD_RESULTS.items())
 def test_returned_password_is_not_logged(juju: Juju, name: str, key: str):
     password = juju.action(0, name)[key]
     log = "\n".join(line.message for line in juju.context(0).juju_log)
