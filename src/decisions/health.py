@@ -64,6 +64,17 @@ def is_persisted(state: ClusterState, redis: RedisView) -> bool:
     return redis.is_aof_complete or not state.config.persists
 
 
+def could_take_over(state: ClusterState, redis: RedisView) -> bool:
+    """Whether a replica is as ready to become the primary as its application allows.
+
+    With fewer than three units no write guard counts it, so it is eligible only in a handover.
+    """
+    if redis.priority != c.NOT_ELIGIBLE:
+        return True
+    has_aof = not state.config.persists or (redis.aof_enabled and not redis.rewrite_failed)
+    return len(state.planned) < 3 and redis.link_up and has_aof and not redis.lacks_volume
+
+
 def has_skipped_loading(state: ClusterState, redis: RedisView) -> bool:
     """Whether a replica skipped loading its data files because it expects a full sync."""
     return state.config.persists and not (redis.aof_enabled or redis.has_keys)

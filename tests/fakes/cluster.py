@@ -110,16 +110,18 @@ class Cluster(CommandHandler):
         old, new, watcher = self.redises[source], self.redises[target], self.sentinels[target]
         claim = (source, c.HANDOVER_CHANNEL, self.now)
         fit = old.running and old.primary is None and new.running and new.primary == source
-        if not (fit and new.linked and new.priority and watcher.running and not watcher.failover):
+        is_ready = new.priority or len(new.peers) < 3
+        if not (fit and new.linked and is_ready and watcher.running and not watcher.failover):
             raise RefusedError("no replica can take over now")
         others = [node for node in self.redises.values() if node.host not in (source, target)]
         self.subscriptions.append(claim)
         try:
+            new.settings["replica-priority"] = str(ELIGIBLE)
             for other in others:
                 other.settings["replica-priority"] = "0"
             self._until(
                 lambda: all(
-                    known.priority == 0 for h, known in watcher.replicas.items() if h != target
+                    bool(known.priority) == (h == target) for h, known in watcher.replicas.items()
                 )
             )
             old.paused_until = self.now + 4.0

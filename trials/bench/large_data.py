@@ -75,7 +75,8 @@ class Run:
                 return f"{unit} does not reply"
             if state.run_id == old.get(unit):
                 return f"{unit} is not replaced"
-            is_ready = state.is_in_sync(cluster.keys) and state.has_aof and state.is_eligible
+            is_eligible = state.is_eligible or len(cluster.alive()) < 3
+            is_ready = state.is_in_sync(cluster.keys) and state.has_aof and is_eligible
             return "" if is_ready else f"{unit} cannot take over: {state}"
 
         def problems() -> list[str]:

@@ -131,7 +131,10 @@ class Deployment(LargeCluster):
             units = self.workload.units
             if self.rolling() or self.not_active(units) or self.problems(units):
                 return False
-            return all(self.info(e).get("slave_priority") == "1" for e in self.replicas())
+            replicas = [self.info(each) for each in self.replicas()]
+            if units < 3:  # One of two units is eligible only in a handover.
+                return all(each.get("aof_rewrite_in_progress") == "0" for each in replicas)
+            return all(each.get("slave_priority") == "1" for each in replicas)
 
         wait_until(is_recovered, "all units can take over", ROLL_LIMIT_S, interval_s=POLL_S)
 

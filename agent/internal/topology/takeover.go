@@ -23,11 +23,15 @@ const (
 	Stopping            Verdict = "stopping"
 )
 
-// EvaluateTarget decides whether the replica on host can take over as primary. source is the host of the current primary. The AOF
-// is not checked, because a replica normally gets a non-zero priority only once its AOF is complete. isStopping is called last
-// because it costs a network request.
-func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel, isStopping func() bool) Verdict {
-	own := slices.IndexFunc(sentinels, func(s Sentinel) bool { return s.Host == host })
+// MayBeHandedOverTo reports whether this replica has the data safely enough for a handover. With fewer than three units no write
+// guard counts a replica, so it has priority 0 until a handover makes it eligible.
+func (r *Redis) MayBeHandedOverTo(c *config.Cluster) bool {
+	return r.IsEligible() || len(c.Peers) < 3 && r.Link == LinkUp && r.IsPersisted(c) && !r.LacksVolume && !r.HasDiskError
+}
+
+// EvaluateTarget decides whether a replica can take over as primary. source is the host of the current primary.
+func EvaluateTarget(c *config.Cluster, info Redis, source string, sentinels []Sentinel) Verdict {
+	own := slices.IndexFunc(sentinels, func(s Sentinel) bool { return s.Host == info.Host })
 	switch {
 	case info.IsPrimary():
 		return AlreadyPrimary
@@ -37,7 +41,7 @@ func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel,
 		return HasOtherPrimary
 	case info.Link != LinkUp:
 		return NotInSync
-	case !info.IsEligible():
+	case !info.MayBeHandedOverTo(c):
 		return NotEligible
 	case own < 0:
 		return SentinelUnreachable
@@ -45,7 +49,7 @@ func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel,
 		return SentinelDisagrees
 	case sentinels[own].Epoch != LatestEpoch(sentinels):
 		return SentinelBehind
-	case isStopping():
+	case info.IsStopping:
 		return Stopping
 	}
 	return Fit

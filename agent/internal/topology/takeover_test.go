@@ -1,9 +1,12 @@
 package topology
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"testing"
+
+	"pod-agent/internal/config"
 )
 
 // The charm's tests use the same cases.
@@ -12,11 +15,14 @@ func TestEvaluateTarget(t *testing.T) {
 		Source, Host string
 		Cases        []struct {
 			Name    string
+			Units   int // 3 if absent
 			Replica *struct {
 				Role, Primary string
 				LinkUp        bool `json:"link_up"`
 				Priority      int
 				Stopping      bool
+				Rewriting     bool
+				LacksVolume   bool `json:"lacks_volume"`
 			}
 			Sentinels []struct {
 				Host, Primary string
@@ -37,21 +43,24 @@ func TestEvaluateTarget(t *testing.T) {
 		t.Fatal("no cases")
 	}
 	for _, test := range contract.Cases {
-		var info Info
+		info := Redis{Host: contract.Host}
 		if r := test.Replica; r != nil {
-			info = Info{
-				Role:        map[string]Role{"primary": RolePrimary, "replica": RoleReplica}[r.Role],
-				PrimaryHost: r.Primary,
-				Link:        map[bool]Link{true: LinkUp, false: LinkDown}[r.LinkUp],
-				Priority:    r.Priority,
+			info.IsStopping, info.LacksVolume = r.Stopping, r.LacksVolume
+			info.Info = Info{
+				AOFEnabled:   true,
+				AOFRewriting: r.Rewriting,
+				Role:         map[string]Role{"primary": RolePrimary, "replica": RoleReplica}[r.Role],
+				PrimaryHost:  r.Primary,
+				Link:         map[bool]Link{true: LinkUp, false: LinkDown}[r.LinkUp],
+				Priority:     r.Priority,
 			}
 		}
 		var sentinels []Sentinel
 		for _, s := range test.Sentinels {
 			sentinels = append(sentinels, reports(s.Host, s.Primary, flags(s.Flags...), epoch(s.Epoch)))
 		}
-		isStopping := func() bool { return test.Replica.Stopping }
-		if found := EvaluateTarget(contract.Host, info, contract.Source, sentinels, isStopping); found != test.Verdict {
+		cluster := &config.Cluster{Peers: make([]string, cmp.Or(test.Units, 3))}
+		if found := EvaluateTarget(cluster, info, contract.Source, sentinels); found != test.Verdict {
 			t.Errorf("%s: %s, want %s", test.Name, found, test.Verdict)
 		}
 	}

@@ -12,7 +12,7 @@ import enum
 import constants as c
 import messages
 from core.state import ClusterState
-from decisions.health import error_reply, is_persisted, knows_latest_epoch
+from decisions.health import could_take_over, error_reply, is_persisted, knows_latest_epoch
 
 
 class Verdict(enum.Enum):
@@ -54,7 +54,8 @@ def verdict(state: ClusterState, source: str, host: str) -> Verdict:
         return Verdict.FOLLOWS_ANOTHER
     if not redis.link_up:
         return Verdict.NOT_IN_SYNC
-    if redis.priority == c.NOT_ELIGIBLE:
+    is_ready = could_take_over(state, redis) and is_persisted(state, redis)
+    if redis.priority == c.NOT_ELIGIBLE and not is_ready:
         return Verdict.NOT_ELIGIBLE
     if sentinel is None:
         return Verdict.SENTINEL_SILENT

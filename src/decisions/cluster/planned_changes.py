@@ -18,7 +18,7 @@ from core.state import ChangedUnits, ClusterState
 from core.steps import Requeue, SetAppData, Step
 from core.values.maintenance import Phase
 from decisions.data import backup_progress
-from decisions.health import is_serving, knows_all_units
+from decisions.health import could_take_over, is_serving, knows_all_units
 from decisions.security import tls_rollout
 from decisions.sizes import sizing
 from decisions.upgrades import refresh_hold, upgrade
@@ -123,7 +123,7 @@ def _is_ready(state: ClusterState, host: str) -> bool:
     redis = state.redis.get(host)
     if redis is None or not is_serving(redis) or host not in state.sentinels:
         return False
-    return not redis.fails_writes if redis.is_primary else redis.priority != c.NOT_ELIGIBLE
+    return not redis.fails_writes if redis.is_primary else could_take_over(state, redis)
 
 
 def _awaits_size(state: ClusterState) -> bool:

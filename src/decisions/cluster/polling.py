@@ -10,6 +10,7 @@ import messages
 from core import steps as s
 from core.state import ClusterState
 from decisions.health import (
+    could_take_over,
     failing_primary,
     is_serving,
     knows_all_units,
@@ -48,7 +49,7 @@ def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
         not is_serving(redis)
         or redis.fails_writes
         or not redis.persists
-        or (not redis.is_primary and redis.priority == c.NOT_ELIGIBLE)
+        or not (redis.is_primary or could_take_over(state, redis))
     ):
         yield s.Requeue(messages.WHY_NOT_SERVING)
     elif not sentinel.has_majority or not (joins or knows_all_units(state, sentinel, state.host)):

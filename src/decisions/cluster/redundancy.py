@@ -6,12 +6,11 @@
 Their own statuses are not enough: Juju shows a unit as active for minutes after its node dies.
 """
 
-import constants as c
 import messages
 from core.state import ClusterState
 from core.values.base import Value
 from core.values.maintenance import Phase
-from decisions.health import is_persisted, primary_of
+from decisions.health import could_take_over, is_persisted, primary_of
 
 
 class Copies(Value):
@@ -32,7 +31,7 @@ def copies(state: ClusterState) -> Copies | None:
         return None
     others = set(state.planned) - {primary}
     replicas = {h: view for h, view in state.redis.items() if h in others and not view.is_primary}
-    eligible = frozenset(h for h, view in replicas.items() if view.priority != c.NOT_ELIGIBLE)
+    eligible = frozenset(h for h, view in replicas.items() if could_take_over(state, view))
     current = eligible.union(h for h, view in replicas.items() if view.link_up)
     lacking = frozenset(filter(state.is_loading, others)).union(replicas) - current
     return Copies(primary, current, eligible, lacking)

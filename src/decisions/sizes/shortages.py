@@ -17,6 +17,7 @@ import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
 from core.values.nodes import RedisView
+from decisions.health import could_take_over
 from decisions.sizes import disk_space, memory, sizing
 
 MEMORY, VOLUME = "memory", "volume"
@@ -94,7 +95,7 @@ def replica_volume_note(state: ClusterState) -> str | None:
 def _full_replica(state: ClusterState, text: str) -> str | None:
     for host in state.planned:
         redis = state.redis.get(host)
-        is_usable = redis and (redis.is_primary or redis.priority != c.NOT_ELIGIBLE)
+        is_usable = redis and (redis.is_primary or could_take_over(state, redis))
         if state.shortages.get(host) == VOLUME and not is_usable:
             return text.format(unit=state.unit(host))
     return None

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+import constants as c
 from core.state import ClusterState
 from core.values.nodes import RedisView, SentinelView
 from decisions.cluster import candidates
@@ -27,6 +28,8 @@ def state_of(case: dict[str, Any]) -> ClusterState:
             link_up=replica["link_up"],
             priority=replica["priority"],
             is_stopping=replica["stopping"],
+            is_rewriting_aof=replica.get("rewriting", False),
+            settings={c.LACKS_VOLUME_SETTING: "yes" if replica.get("lacks_volume") else "no"},
         )
     sentinels = {
         each["host"]: SentinelView(
@@ -36,14 +39,15 @@ def state_of(case: dict[str, Any]) -> ClusterState:
         )
         for each in case["sentinels"]
     }
-    return ClusterState("host", SOURCE, planned=(SOURCE, HOST), redis=redis, sentinels=sentinels)
+    planned = (HOST, SOURCE, "host-2")[: case.get("units", 3)]
+    return ClusterState("host", SOURCE, planned=planned, redis=redis, sentinels=sentinels)
 
 
 @pytest.mark.parametrize("case", TABLE["cases"], ids=lambda case: case["name"])
 def test_charm_and_pod_agent_agree_on_handover_candidates(case: dict[str, Any]):
     state = state_of(case)
     assert candidates.verdict(state, SOURCE, HOST) is Verdict(case["verdict"])
-    reason = candidates.why_others_cannot(state, SOURCE)
+    reason = candidates.why_not(state, SOURCE, HOST)
     if case["verdict"] == "fit":
         assert (candidates.candidates(state, SOURCE), reason) == ([HOST], "")
     else:

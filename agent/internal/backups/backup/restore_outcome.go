@@ -145,7 +145,7 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 	}
 	// With several units, report success only once a replica has the restored data. Until then, losing the primary's volume
 	// would bring the old data back.
-	isPromotable := func(each topology.Redis) bool { return each.IsReplica() && each.IsEligible() }
+	isPromotable := func(each topology.Redis) bool { return each.IsReplica() && each.MayBeHandedOverTo(c) }
 	return slices.ContainsFunc(node.Survey(ctx, c, info.OnlineUnits(c), nil, nil).Redis, isPromotable) || c.IsSingleUnit(), nil
 }
 

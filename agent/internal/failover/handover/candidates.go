@@ -105,9 +105,9 @@ func sourceRedis(c *config.Cluster, source string) node.Redis {
 
 // checkCandidate returns why the Redis on host cannot take over, or nil. sentinelErr is the error from querying its Sentinel.
 func (h *Handover) checkCandidate(ctx context.Context, host string, sentinels []topology.Sentinel, sentinelErr error) error {
-	redis, name := node.RedisAt(h.cluster, host), config.ShortName(host)
-	info, infoErr := redis.Info(ctx, node.Replication)
-	switch verdict := topology.EvaluateTarget(host, info, h.source, sentinels, func() bool { return redis.IsStopping(ctx) }); verdict {
+	name := config.ShortName(host)
+	info, infoErr := node.RedisAt(h.cluster, host).Observe(ctx)
+	switch verdict := topology.EvaluateTarget(h.cluster, info, h.source, sentinels); verdict {
 	case topology.Fit:
 		if control.IsBeingReplaced(host, sentinels) {
 			// That Sentinel would adopt only the new epoch, and then end its failover by naming the source in that epoch.

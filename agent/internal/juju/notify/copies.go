@@ -69,7 +69,7 @@ func countCopies(sentinel topology.Sentinel, units []string) string {
 		if !slices.Contains(units, each.Host) || !each.IsUp() {
 			continue
 		}
-		if each.IsEligible() {
+		if each.IsEligible() || len(units) < 3 && each.HasLink { // One of two units has priority 0 also when it is healthy.
 			eligible++
 		}
 		if each.IsEligible() || each.HasLink {

@@ -30,15 +30,17 @@ func observePod(ctx context.Context, units int) podState {
 
 func describePod(redis topology.Info, sentinel topology.Sentinel, hasQuorum bool, units int) podState {
 	writesFirstAOF := redis.IsReplica() && !redis.IsEligible() && (redis.AOFRewriting || redis.AOFRewriteDue)
+	// One of two units has priority 0 also when it is healthy.
+	isFit := redis.IsEligible() || units < 3 && !writesFirstAOF
 	pod := podState{isGettingData: redis.Loading || redis.Syncing || writesFirstAOF}
 	pod.summary = fmt.Sprintln(
-		redis.Role, redis.PrimaryHost, redis.Link, redis.IsEligible(), len(redis.Replicas), redis.HasGuard, redis.GoodReplicas,
+		redis.Role, redis.PrimaryHost, redis.Link, isFit, len(redis.Replicas), redis.HasGuard, redis.GoodReplicas,
 		sentinel.Flags, sentinel.Recorded, sentinel.Quorum, sentinel.NumReplicas, sentinel.NumOtherSentinels, hasQuorum,
 		// The charm needs no hook between the phases of a replica's sync.
 		redis.IsPrimary() && redis.Loading, redis.IsPrimary() && redis.AOFEnabled, redis.LastAOFWrite,
 	)
 	lacksReplicas := redis.IsMaster() && redis.HasGuard && redis.GoodReplicas == 0 // It refuses writes, as after a restore.
-	serves := !redis.Loading && (redis.IsPrimary() && !lacksReplicas || redis.Link == topology.LinkUp && redis.IsEligible())
+	serves := !redis.Loading && (redis.IsPrimary() && !lacksReplicas || redis.Link == topology.LinkUp && isFit)
 	pod.isHealthy = serves && hasQuorum && sentinel.NumReplicas == units-1 && sentinel.NumOtherSentinels == units-1
 	return pod
 }

@@ -54,7 +54,7 @@ func (r Result) EvictsAnyKey() bool {
 }
 
 // hasJoined reports whether a refresh may go on after a pod with this Redis and this stage.
-func hasJoined(info topology.Info, stage service.Stage) bool {
+func hasJoined(c *config.Cluster, info topology.Info, stage service.Stage) bool {
 	switch {
 	case info.SyncState() != topology.HasData:
 		return false
@@ -62,7 +62,7 @@ func hasJoined(info topology.Info, stage service.Stage) bool {
 		return true
 	case stage == "":
 		// The pod's agent has not labelled the pod yet.
-		return info.IsEligible()
+		return (&topology.Redis{Info: info}).MayBeHandedOverTo(c)
 	}
 	return stage == service.Joined
 }
@@ -84,7 +84,7 @@ func Pod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) R
 	}
 	if redisErr != nil || sentinelErr != nil {
 		found.WaitPhase, found.RedisRefuses, found.SentinelRefuses = Starting, node.IsConnRefused(redisErr), node.IsConnRefused(sentinelErr)
-	} else if !hasJoined(found.Info, service.StageOf(pod.Metadata.Labels)) {
+	} else if !hasJoined(c, found.Info, service.StageOf(pod.Metadata.Labels)) {
 		found.WaitPhase = Syncing
 	}
 	return found

@@ -3,6 +3,7 @@ package probe
 import (
 	"testing"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/service"
 	"pod-agent/internal/topology"
 )
@@ -22,7 +23,7 @@ func TestRefreshWaitsUntilPodHasJoined(t *testing.T) {
 		{"not labelled yet, eligible", linked + "1", "", true},
 		{"primary with an outdated label", "role:master", "no-data", true},
 	} {
-		if hasJoined(topology.ParseInfo(each.info), each.stage) != each.want {
+		if hasJoined(&config.Cluster{Peers: make([]string, 3)}, topology.ParseInfo(each.info), each.stage) != each.want {
 			t.Errorf("%s: want %v", each.name, each.want)
 		}
 	}

@@ -45,6 +45,7 @@ type sample struct {
 	info            topology.Info // zero if Redis does not answer
 	isRefused       bool          // nothing listens on the port of Redis
 	hasRestarted    bool          // since the last sample with an answer
+	mayTakeOver     bool          // in a handover
 	sentinelPrimary string        // the primary that Sentinel monitors
 	isNameStale     bool          // the cluster DNS does not return this pod's address yet
 	syncedFor       time.Duration
@@ -59,7 +60,7 @@ func (s sample) stage(isArchived bool) Stage {
 		return ""
 	case s.info.IsPrimary():
 		return Joined
-	case !s.info.IsEligible() || s.sentinelPrimary != s.info.PrimaryHost:
+	case !s.mayTakeOver || s.sentinelPrimary != s.info.PrimaryHost:
 		return synced
 	case s.isNameStale:
 		// Clients of Sentinel resolve the pod's name, and could not follow a handover to it.
@@ -93,7 +94,8 @@ func watchStage(ctx context.Context, c *config.Cluster, changes chan<- Stage) {
 		}
 		if stage != Joined && info.Link == topology.LinkUp {
 			sentinel, _ := node.LocalSentinel(c).State(ctx)
-			seen.sentinelPrimary = sentinel.Recorded
+			redis, _ := node.LocalRedis(c).Observe(ctx)
+			seen.sentinelPrimary, seen.mayTakeOver = sentinel.Recorded, redis.MayBeHandedOverTo(c)
 			seen.isNameStale = hostsync.IsOwnNameStale(c.Host, time.Since(startedAt))
 		}
 		if next := stage.advance(seen.stage(c.ContinuousBackup)); next != stage {

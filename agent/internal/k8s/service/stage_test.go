@@ -12,6 +12,7 @@ func TestStageRisesWithSyncAndFallsOnlyWithoutData(t *testing.T) {
 		return sample{info: topology.ParseInfo("role:slave\nmaster_host:db-0\n" + fields), sentinelPrimary: "db-0"}
 	}
 	eligible, ineligible := replica("master_link_status:up\nslave_priority:1"), replica("master_link_status:up\nslave_priority:0")
+	eligible.mayTakeOver = true
 	withoutSentinel, withBacklog, unresolved := eligible, eligible, eligible
 	withoutSentinel.sentinelPrimary, withBacklog.syncedFor, unresolved.isNameStale = "", segment.UploadLag, true
 	for _, each := range []struct {

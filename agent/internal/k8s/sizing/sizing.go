@@ -114,7 +114,7 @@ func WhyNotRoll(c *config.Cluster, members []probe.Member, isUpdating bool) *Res
 		hasOtherCopy = hasOtherCopy || each.Name != first.Name && each.WaitPhase == ""
 	}
 	joining := slices.IndexFunc(members[:len(members)-1], func(each probe.Member) bool {
-		return each.Info.SyncState() == topology.HasData && each.Info.IsEligible()
+		return each.Info.SyncState() == topology.HasData && (&topology.Redis{Info: each.Info}).MayBeHandedOverTo(c)
 	})
 	switch {
 	case hasOtherCopy || !first.Info.HasKeys || !first.HasData():
