@@ -60,17 +60,17 @@ switchover:
 
 force-failover:
   description: |
-    With the failover-quorum option, promote a unit although it is not verified to have every
-    write confirmed by WAIT. Use it when the status says that the failover waits for a unit that will
-    not return. Without confirm=true it changes nothing, compares the units, and says what may be
-    lost.
+    Promote a unit although another one may have writes that it lacks. Use it when the status says
+    that the application waits for a unit that will not return. Without confirm=true it changes
+    nothing, compares the units, and says what may be lost.
   params:
     unit:
       type: string
       description: |
         The unit to promote, such as redis-k8s/2. Its data replaces that of all other units. By
         default it is the unit that Sentinel has chosen, unless another unit that answers may have
-        writes that it lacks: then you must choose.
+        writes that it lacks: then you must choose. If Sentinel has chosen none, it is the unit with
+        the newest data.
     confirm:
       type: boolean
       default: false

@@ -9,11 +9,14 @@ options:
       its role for 15 s, or for this time if that is longer.
   failover-quorum:
     type: boolean
-    default: false
+    default: true
     description: |
-      Keep the writes that WAIT has confirmed on a majority of the units (WAIT 1 with three units,
-      WAIT 2 with five) through a failover. A new primary accepts writes only once it is verified to
-      have all of them; until then the application waits. Needs three units or more, and persistence.
+      Wait rather than lose writes in a failover. With three units or more, a new primary accepts
+      writes only once a majority shows that it has every write that a majority had (WAIT 1 with
+      three units, WAIT 2 with five). With any number, a replica that was not in sync is not promoted
+      while the primary's volume may return. The status names the unit that it waits for, and the
+      force-failover action goes on without it. With false, Sentinel promotes the best replica that
+      it reaches, and after a minute the charm promotes any. No effect with persistence=none.
   memory:
     type: string
     default: ""
@@ -120,7 +123,7 @@ options:
       own option, that the charm manages, or that would lose acknowledged writes are rejected,
       unless the line repeats the value in use.
       From version 8 of Redis and Valkey on, io-threads can let a crash lose the last acknowledged
-      writes. It is rejected where that would defeat persistence=durable or failover-quorum.
+      writes. It is rejected where that would defeat persistence=durable; otherwise the status warns.
   metrics-keys:
     type: string
     default: ""

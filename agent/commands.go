@@ -60,6 +60,8 @@ Needs the option failover-quorum.`, withCluster(showQuorum)},
 	{"force-failover", "PRIMARY HOST [confirm]", `Prints as JSON which units may have confirmed writes that HOST lacks. With
 "confirm", it promotes HOST anyway, and waits up to a minute for that. PRIMARY is the host of the waiting primary; the two
 may be the same.`, withCluster(forceFailover)},
+	{"force-promotion", "REQUEST [confirm]", `Like "force-failover", in place of a primary that is down and that Sentinel does not
+replace. Chooses the best unit that REQUEST permits, as "allow-promotion" does.`, withCluster(forcePromotion)},
 	{"promote", "[force]", `Makes a standby application accept writes: fences the source, waits for its last
 write, verifies the fence, and starts a new term. With "force" it continues past any failure before the new term. Logs each
 stage, and prints the result as JSON in the last line.`, withCluster(promoteStandby)},
@@ -157,6 +159,12 @@ func showQuorum(ctx context.Context, c *config.Cluster, arguments []string) erro
 
 func forceFailover(ctx context.Context, c *config.Cluster, arguments []string) error {
 	return printJSON(quorum.Force(ctx, c, arguments[0], arguments[1], slices.Contains(arguments[2:], "confirm")))
+}
+
+func forcePromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
+	return withJSON(strings.NewReader(arguments[0]), func(request promotion.Request) error {
+		return printJSON(promotion.Force(ctx, c, request, slices.Contains(arguments[1:], "confirm")))
+	})
 }
 
 func promoteStandby(ctx context.Context, c *config.Cluster, arguments []string) error {

@@ -330,6 +330,7 @@ SENTINEL_MISSES_PRIMARY = "The primary {unit} accepts writes, but Sentinel of {o
 PRIMARY_ALONE = (
     "The primary {unit} is down, and no replica can take over: waiting for it to come back"
 )
+OR_FORCE_FAILOVER = "{status}; see force-failover"
 PRIMARY_DOWN_NO_ROOM = (
     "Primary {unit} is down, replica volumes are full: bring it back, or make room and lose its "
     "last writes"
@@ -398,6 +399,8 @@ TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
 QUORUM_NOT_IN_EFFECT = "failover-quorum is not in effect: {reason}"
 QUORUM_UNCONFIRMED = "failover-quorum: the primary does not see three units yet"
+WRITES_MAY_BE_LOST = "Writes may be lost: a failover was forced at {time} UTC"
+QUORUM_IO_THREADS = "With io-threads, a crash of the primary may lose writes confirmed by WAIT"
 QUORUM_LACKS_VOTES = "failover-quorum lacks votes: {reason}"
 DEGRADED = "Degraded"
 NO_REDUNDANCY = "Degraded, cannot survive another failure"
@@ -704,8 +707,8 @@ WHY_PREFIX_CHANGED = "a request has changed its key prefix (resource); its user 
 WHY_QUORUM_NEEDS_PERSISTENCE = "it needs persistence"
 WHY_QUORUM_NEEDS_UNITS = "it needs three units or more"
 WHY_QUORUM_READ_ONLY = "the application is read-only"
-WHY_QUORUM_STARTS = "it starts when all units answer"
-WHY_QUORUM_SILENT = "no answer from {units} on port {port}; replicas may be unable to sync"
+WHY_QUORUM_STARTS = "it starts when all units answer each other on port {port}"
+WHY_QUORUM_AWAITS_REFRESH = "it starts after the refresh"
 WHY_NO_VOTE = "no answer from {units} on port {port}"
 WHY_SILENT = "the Redis of {unit} does not answer"
 WHY_EMPTY = "{unit} has no data, and another unit has"

@@ -10,9 +10,9 @@ import ops
 
 import constants as c
 import messages
+from actions.force_failover import force_failover
 from actions.handling import action, require_leader
 from actions.overview import (
-    comparison_table,
     possible_primaries,
     refusal_results,
     service_results,
@@ -26,7 +26,6 @@ from core.parsers.options import plain
 from core.state import ClusterState
 from core.steps import PermitRepair, SetAppData, SetUnitData
 from core.triggers import Overview, Routine, Switchover
-from core.values.failover_quorum import ForcedFailover
 from decisions import advice, plan
 from decisions.clients import external_access
 from decisions.cluster import failover_quorum, placement
@@ -36,7 +35,7 @@ from decisions.security import password_rotation, plain_port
 from decisions.settings import server_setup
 from decisions.sizes import disk_space
 from decisions.upgrades import refresh_hold, upgrade, versions
-from errors import ActionError, CredentialsRefusedError, RefusedError
+from errors import ActionError, CredentialsRefusedError
 from loop import status
 from loop.collect import collect
 from loop.reconciler import execute, reconcile, schedule_hook
@@ -197,41 +196,7 @@ class Actions(ops.Object):
 
     @action
     def _on_force_failover(self, event: ops.ActionEvent) -> dict[str, str]:
-        state, hosts = collect(self._hook, Overview()), self._hook.hosts
-        primary = state.agreed_primary or state.host
-        named = plain(event.params.get("unit", ""))
-        unit = named or hosts.unit(primary)
-        if unit not in map(hosts.unit, state.planned):
-            raise ActionError(
-                messages.NO_SUCH_UNIT.format(unit=unit, units=state.units(state.planned))
-            )
-        if not failover_quorum.is_failover_waiting(state):
-            raise ActionError(messages.NO_FAILOVER_WAITS)
-        preview = self._force(state, primary, primary, is_confirmed=False)
-        # Juju shows these results also if the action fails.
-        event.set_results({"comparison": comparison_table(state, preview.candidates)})
-        if not named and failover_quorum.has_rival(state, preview.at_risk):
-            raise ActionError(messages.CHOOSE_UNIT.format(unit=unit, risk=_risk(state, preview)))
-        if reason := failover_quorum.why_not_force(state, hosts.of(unit)):
-            raise ActionError(reason)
-        is_confirmed = event.params.get("confirm", False)
-        forced = self._force(state, primary, hosts.of(unit), is_confirmed)
-        risk = _risk(state, forced)
-        if not is_confirmed:
-            raise ActionError(messages.CONFIRM_FAILOVER.format(unit=unit, risk=risk))
-        schedule_hook(self._hook, (messages.WHY_FAILING_OVER,), state)
-        if not forced.is_promoted:
-            raise ActionError(messages.FORCED_NOT_SEEN.format(unit=unit, risk=risk))
-        return {"chosen": unit, "may-be-lost": risk}
-
-    def _force(
-        self, state: ClusterState, primary: str, host: str, is_confirmed: bool
-    ) -> ForcedFailover:
-        try:
-            return self._hook.redis_agent.force_failover(primary, host, is_confirmed)
-        except RefusedError as e:
-            reason = state.with_unit_names(str(e))
-            raise ActionError(messages.NOT_FORCED.format(reason=reason)) from e
+        return force_failover(self._hook, event)
 
     @action
     def _on_pre_refresh_check(self, _: ops.ActionEvent) -> dict[str, str]:
@@ -309,8 +274,3 @@ def _why_not_switched(state: ClusterState) -> str:
     if state.agreed_primary and state.agreed_primary not in state.redis:
         return messages.WHY_SILENT.format(unit=state.unit(state.agreed_primary))
     return messages.WHY_OUT_OF_TIME
-
-
-def _risk(state: ClusterState, forced: ForcedFailover) -> str:
-    others = state.units(forced.at_risk)
-    return messages.AT_RISK.format(units=others) if others else messages.NO_RISK

@@ -62,6 +62,8 @@ class Hook:
     has_shut_down = False
     queried_s: float | None = None
     """The ``time.monotonic()`` at which the loop last queried Redis and Sentinel."""
+    drops_votes: Mapping[str, bool] = {}
+    """For each host that this hook has probed, whether its port for votes drops connections."""
     first_state: ClusterState | None = None
     """The cluster state at the start of the hook.
 

@@ -37,13 +37,27 @@ def failing_primary(state: ClusterState) -> str | None:
     return host if redis.fails_writes or is_short else None
 
 
+def has_returned_empty(state: ClusterState, host: str) -> bool:
+    return host in state.empty and host in state.sentinels
+
+
+def may_return_with_data(state: ClusterState, primary: str) -> bool:
+    """Whether the volume of a lost primary may come back, with writes that no other unit has."""
+    exists = primary in state.planned or primary in state.leaving
+    return state.config.persists and exists and not has_returned_empty(state, primary)
+
+
+def awaits_volume(state: ClusterState, primary: str) -> bool:
+    """Whether only an operator may promote an ineligible replica in place of a lost primary."""
+    return state.failover_quorum.is_wanted and may_return_with_data(state, primary)
+
+
 def lacks_room_to_replace(state: ClusterState, primary: str) -> bool:
     """Whether replacing a lost primary could erase its last writes, and not restore writing.
 
     One remaining unit with room is enough: a full unit that is promoted hands over to it.
     """
-    has_returned_empty = primary in state.empty and primary in state.sentinels
-    if not state.config.persists or primary in state.redis or has_returned_empty:
+    if not state.config.persists or primary in state.redis or has_returned_empty(state, primary):
         return False
     views = [state.redis[host] for host in state.planned if host in state.redis]
     return bool(views) and all(view.lacks_volume for view in views)
@@ -252,6 +266,10 @@ def why_primary_is_down(
     fit = any(each.priority and not each.down for each in replicas)
     if not fit and primary in state.redis and not state.redis[primary].persists:
         return messages.PRIMARY_CANNOT_PERSIST.format(unit=unit)
+    if not fit and primary not in state.redis and awaits_volume(state, primary):
+        status = messages.PRIMARY_ALONE.format(unit=unit)
+        has_choice = any(not each.down and state.is_unit(each.host) for each in replicas)
+        return messages.OR_FORCE_FAILOVER.format(status=status) if has_choice else status
     if not fit and state.queried_all and lacks_room_to_replace(state, primary):
         return messages.PRIMARY_DOWN_NO_ROOM.format(unit=unit)
     return (messages.PRIMARY_DOWN if fit else messages.PRIMARY_ALONE).format(unit=unit)

@@ -21,13 +21,13 @@ from context.peers import UnitPlan
 from core.parsers import options
 from core.parsers.options import Config
 from core.state import ChangedUnits, ClusterState
-from core.triggers import Routine, Stop, Trigger
+from core.triggers import Overview, Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.base import replace
-from core.values.failover_quorum import Activation, QuorumReport, QuorumView
+from core.values.failover_quorum import Activation, QuorumReport, QuorumView, UnsafeFailover
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
-from decisions.cluster import failover
+from decisions.cluster import failover, failover_quorum
 from decisions.data import foreign_data
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from decisions.settings import pending_restart, redis_config, server_setup
@@ -37,7 +37,7 @@ from loop import collect_backups, collect_relations, collect_setup, collect_user
 from loop.collect_foreign_data import add_mark, foreign_data_view
 from loop.collect_standby import standby_view
 from relations import object_stores, observability
-from workload import parallel, pod_files, redis_node
+from workload import parallel, pod_files, ports, redis_node
 from workload.agent_commands import CommandError
 from workload.agent_reports import HelpersStatus, RedisStatus, SentinelStatus
 from workload.redis_node import LoadingError
@@ -124,6 +124,9 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         failover_quorum=QuorumView(
             hook.options.is_on("failover-quorum"),
             Activation.decode(hook.peers.app_data(c.QUORUM_KEY)),
+            unsafe_failovers=tuple(
+                map(UnsafeFailover.decode, hook.peers.unit_data(c.UNSAFE_FAILOVER_KEY).values())
+            ),
         ),
     )
     first = hook.first_state = hook.first_state or state
@@ -265,6 +268,7 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
         *guards,
         "maxmemory",
         "port",
+        c.LOGIN_SETTING,
         *redis_config.wanted(state),
         *pending_restart.SETTINGS_READ,
     }
@@ -429,10 +433,18 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
+    hosts = failover_quorum.hosts_to_probe(state)
+    if unprobed := [host for host in hosts if host not in hook.drops_votes]:
+        hook.drops_votes = {**hook.drops_votes, **ports.drop_connections(unprobed, c.QUORUM_PORT)}
+    unreachable = tuple(host for host in hosts if hook.drops_votes[host])
+    state = replace(state, failover_quorum=replace(state.failover_quorum, unreachable=unreachable))
     view, primary = state.failover_quorum, primary_of(state)
     # ``queried_all`` is true on the leader, on a fenced primary and in actions such as ``status``.
     if not (view.activation and state.queried_all and state.pod.redis.current) or primary is None:
         return state
+    is_diagnosis = isinstance(state.trigger, Overview) or state.redis[primary].is_guarded
+    if failover_quorum.precedes_first_election(state) and not is_diagnosis:
+        return state  # There are no votes to report yet.
     try:
         report = hook.redis_agent.show_quorum(primary)
     except WorkloadError as e:

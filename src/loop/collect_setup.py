@@ -28,7 +28,7 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     # Imported lazily: most applications set neither option.
     from core.parsers import redis_conf
 
-    guarantees = Guarantees(persistence, hook.options.is_on("failover-quorum"))
+    guarantees = Guarantees(persistence)
     recorded = recorded and redis_conf.without_reserved_settings(recorded)
     view = replace(view, recorded=recorded, guarantees=guarantees)
     try:

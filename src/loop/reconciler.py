@@ -298,7 +298,7 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
 
 def depends_on_peers(state: ClusterState) -> bool:
     """Whether any other unit's replica or Sentinel can change this unit's steps or status."""
-    if needs_all_hosts(state) or state.backups.restoring or state.failover_quorum.activation:
+    if needs_all_hosts(state) or state.backups.restoring:
         return True
     return not all(isinstance(each, ops.ActiveStatus) for each in status.unit_statuses(state))
 

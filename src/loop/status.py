@@ -36,6 +36,7 @@ from decisions.clients import (
 from decisions.cluster import (
     external_replicas,
     failover_quorum,
+    forced_failover,
     placement,
     planned_changes,
     redundancy,
@@ -159,12 +160,14 @@ def _refresh_lacks_majority(state: ClusterState) -> tuple[str, ...]:
 
 def _few_sentinels(state: ClusterState, hosts: set[str], needed: int) -> str:
     silent = hosts - state.sentinels.keys()
-    return messages.FEW_SENTINELS.format(
+    status = messages.FEW_SENTINELS.format(
         answer=len(hosts) - len(silent),
         all=len(hosts),
         needed=needed,
         units=health.units_with_replies(state, c.SENTINEL, silent),
     )
+    can_force = forced_failover.lost_primary(state) is not None
+    return messages.OR_FORCE_FAILOVER.format(status=status) if can_force else status
 
 
 def _no_redis(state: ClusterState) -> str | None:
@@ -564,6 +567,7 @@ APP_RULES = Rules(
         _repeated_sync,
         _Effect(redundancy.note),
         _leader_blocked,
+        forced_failover.note,
         shortages.replica_volume_note,
         _Effect(refresh_hold.status),
         backup_progress.archiver_stalled,

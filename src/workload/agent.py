@@ -261,6 +261,16 @@ class PodAgent:
         output = self._run_and_report(words, is_dry_run=not is_confirmed)
         return agent_reports.forced_failover(output)
 
+    def force_promotion(self, request: PromotionRequest, is_confirmed: bool) -> ForcedFailover:
+        """Report the best permitted replica of a primary that is down; promote it if confirmed.
+
+        Raises:
+            RefusedError: the primary is back, or the replica cannot take over.
+        """
+        words = ("force-promotion", json.dumps(request), *["confirm"] * is_confirmed)
+        output = self._run_and_report(words, is_dry_run=not is_confirmed)
+        return agent_reports.forced_failover(output)
+
     def promote_standby(self, is_forced: bool) -> StandbyPromotion:
         """Promote a standby or fenced application, so that it accepts writes.
 

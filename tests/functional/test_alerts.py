@@ -225,6 +225,9 @@ FAULTS: dict[str, Mapping[str, str]] = {
         master_status("2", "h1:6379"): after("_", "1"),
     },
     "RedisFailoverWaiting": {series("redis_failover_waiting", "2"): after("0", "1"), **FENCED},
+    "RedisWritesMayBeLost": {
+        series("redis_last_forced_failover_timestamp_seconds", "0"): after("_", "1800")
+    },
     "SentinelTilt": {series("redis_sentinel_tilt", "2"): after("0", "1")},
     "HostDown": {series("up", "2"): after("1", "0")},
     "HostMetricsMissing": dict.fromkeys((series("up", unit) for unit in UNITS), ended()),

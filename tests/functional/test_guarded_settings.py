@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from core.parsers import redis_conf
-from core.values.guarantees import UNKNOWN_VERSION, Guarantees
+from core.values.guarantees import UNKNOWN_VERSION, Guarantees, sends_before_aof_write
 from redis_client import ask, flat
 from tests.functional.helpers.images import ALL_IMAGES, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
@@ -30,7 +30,7 @@ REVIEWED = re.compile(
 )
 
 
-STRICTEST = Guarantees("durable", failover_quorum=True)
+STRICTEST = Guarantees("durable")
 
 
 def is_accepted(line: str, version: str = UNKNOWN_VERSION, guarantees=STRICTEST) -> bool:
@@ -63,12 +63,8 @@ def test_every_setting_is_refused_or_reviewed(image: str):
 
 @pytest.mark.long
 @pytest.mark.parametrize("image", ALL_IMAGES)
-@pytest.mark.parametrize(
-    ("fsync", "guarantees"),
-    [("no", Guarantees("fast", failover_quorum=True)), ("always", Guarantees("durable"))],
-    ids=["quorum", "durable"],
-)
-def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsync, guarantees):
+@pytest.mark.parametrize("fsync", ["no", "always"], ids=["fast", "durable"])
+def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsync: str):
     threads = ("--io-threads", "4", "--appendonly", "yes", "--appendfsync", fsync)
     with running(image, *threads, "--enable-debug-command", "yes") as server:
         info = ask(server.client, "INFO")
@@ -86,7 +82,10 @@ def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsy
         with ThreadPoolExecutor(32) as pool:
             early = sum(pool.map(count_early_replies, range(32)))
         assert ask(server.client, "INFO", "stats")["io_threaded_writes_processed"] > 0
-    assert (early == 0) == is_accepted("io-threads 4", version_in(info), guarantees)
+    if fsync == "always":
+        assert (early == 0) == is_accepted("io-threads 4", version_in(info))
+    else:
+        assert (early > 0) == sends_before_aof_write("4", version_in(info))
 
 
 @pytest.mark.extended

@@ -48,7 +48,7 @@ def test_documented_options_are_valid(tmp_path: Path, monkeypatch: pytest.Monkey
         accepted, problem = options.accept(DEFAULTS | checked_config(META, given), DEFAULTS)
         assert problem is None
         # An example must not suggest a setting that can lose writes.
-        strictest = Guarantees("durable", failover_quorum=True)
+        strictest = Guarantees("durable")
         lines = redis_conf.request(accepted["modules"], accepted["redis-conf"], strictest).lines
         assert not any(strictest.violated(*each) for each in lines)
 

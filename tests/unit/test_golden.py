@@ -47,6 +47,7 @@ REASONS = {
     "*/peers/charm": "the recorded charm version changes",
     "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have reserved slots",
     "*/redis.conf/repl-timeout": "replication links outlast a busy primary",
+    "*/options/failover-quorum": "the default is true",
     "*/rights/relation-*": OWN_RIGHTS,
     "*/redis-relation/rights/default": OWN_RIGHTS,
     "*/exposed/rights/reports": OWN_RIGHTS,

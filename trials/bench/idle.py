@@ -100,9 +100,10 @@ def measure(cluster: Cluster, seconds: float) -> str:
 
 
 def benchmark(options: Namespace, _: Path) -> Reports:
-    production = {"config": {"failover-quorum": options.production}, "tls": options.production}
     for charm in filter(None, (options.charm, options.beside)):
-        with runner.deployed("idle", UNITS, charm=charm.resolve(), **production) as cluster:
+        with runner.deployed(
+            "idle", UNITS, charm=charm.resolve(), tls=options.production
+        ) as cluster:
             cluster.model.wait_idle(IDLE_LIMIT_S, hold_s=10)
             yield Report(f"{charm}\n{measure(cluster, options.seconds)}\n")
 
@@ -111,6 +112,6 @@ if __name__ == "__main__":
     parser = ArgumentParser(prog="idle-cost", description=__doc__)
     parser.add_argument("--charm", type=Path, default=ROOT, help="charm directory")
     parser.add_argument("--beside", type=Path, help="a second charm to compare with")
-    parser.add_argument("--production", action="store_true", help="with TLS and failover-quorum")
+    parser.add_argument("--production", action="store_true", help="with TLS")
     parser.add_argument("--seconds", type=float, default=60, help="duration of the measurement")
     runner.main(parser, benchmark)

@@ -3,7 +3,7 @@
 
 """Benchmark the overhead of ``failover-quorum``: ``make bench-quorum``.
 
-Two three-unit applications run side by side, one with the option and one without. Each fault and
+Two three-unit applications run side by side, one of them with the option off. Each fault and
 each ``redis-benchmark`` run is applied to them in turn, so that they do not compete for CPU.
 """
 
@@ -21,14 +21,14 @@ from trials.cluster import ROOT, Cluster
 FAULTS = ("switchover", "kill-process", "lose-pod", "freeze")
 UNITS = 3
 TURNS = 11
-SIDES = {"without": False, "with": True}
-"""The value of ``failover-quorum`` in each application."""
+SIDES = {"without": {"failover-quorum": False}, "with": {}}
+"""The options of each application."""
 
 
 def benchmark(options: Namespace, _: Path) -> Reports:
     folder = ROOT / "build" / "quorum-cost" / time.strftime("%Y%m%d-%H%M%S")
     results = {side: faults.Results(folder / side, {}, one_name=False) for side in SIDES}
-    clusters = {side: Cluster(side, config={"failover-quorum": on}) for side, on in SIDES.items()}
+    clusters = {side: Cluster(side, config=dict(config)) for side, config in SIDES.items()}
 
     def rates(side: str) -> dict[str, float]:
         return throughput.rates(clusters[side], str(clusters[side].primary()))

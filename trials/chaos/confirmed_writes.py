@@ -3,9 +3,9 @@
 
 """Check that writes confirmed by WAIT survive overlapping random faults.
 
-``make soak-quorum SEED=7`` runs for an hour with ``failover-quorum``, and exits with 1 if a
+``make soak-quorum SEED=7`` runs for an hour at default options, and exits with 1 if a
 confirmed write is lost or the application does not recover unaided. ``OFF=1`` is the control run
-without the option. It exits with 1 if no write is lost, because the faults then prove nothing.
+with ``failover-quorum=false``. It exits with 1 if no write is lost: the faults then prove nothing.
 """
 
 import argparse
@@ -209,12 +209,13 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=3600)
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(3), "big"))
     parser.add_argument("--round", type=int, default=1, help="the round to start at")
-    parser.add_argument("--off", action="store_true", help="without the option failover-quorum")
+    parser.add_argument("--off", action="store_true", help="with failover-quorum=false")
     parser.add_argument("--image", default="", help="workload image; see lab/README.md")
     options = parser.parse_args()
     name = f"confirmed-{options.seed}-{'off' if options.off else 'on'}"
     folder = ROOT / "build" / "confirmed" / f"{time.strftime('%Y%m%d-%H%M%S')}-{name}"
-    cluster = Cluster(name, config={"failover-quorum": not options.off}, image=options.image)
+    config = {"failover-quorum": False} if options.off else {}
+    cluster = Cluster(name, config=config, image=options.image)
     print(f"seed {options.seed}", flush=True)
     totals = run(cluster, options.seconds, options.seed, options.round, folder)
     print(

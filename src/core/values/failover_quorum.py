@@ -17,6 +17,8 @@ class Activation(Record):
     """How many times ``failover-quorum`` has been turned on. Units ignore quorum state that was
     saved under a lower number."""
     is_on: bool = False
+    since_s: int = 0
+    """The Unix time at which it was turned on."""
 
 
 class QuorumReport(AgentReport):
@@ -58,6 +60,16 @@ class ForcedFailover(AgentReport):
     """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
     even if those writes were acknowledged."""
     candidates: tuple[Candidate, ...] = ()
+    chosen: str = ""
+    """In place of a primary that is down, the permitted host with the newest data."""
+
+
+class UnsafeFailover(Record):
+    """A promotion of a unit that may lack writes, as stored in a unit's peer databag."""
+
+    time_s: int = 0
+    awaited: str = ""
+    """The primary that the charm has given up on. While it keeps its role, nothing is lost."""
 
 
 class QuorumView(Value):
@@ -65,6 +77,11 @@ class QuorumView(Value):
     """The ``failover-quorum`` option is enabled."""
     recorded: Activation = Activation()
     report: QuorumReport | None = None
+    unreachable: tuple[str, ...] = ()
+    """Before the first election, the hosts whose Redis answers, but whose port for votes drops
+    connections."""
+    unsafe_failovers: tuple[UnsafeFailover, ...] = ()
+    """The last one that each unit has ordered."""
 
     @property
     def activation(self) -> int:

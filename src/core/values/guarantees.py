@@ -15,14 +15,12 @@ class Guarded(Value):
     harm: str
     persistence: tuple[str, ...] = ("durable", "fast", "none")
     """The persistence modes in which a non-default value is unsafe."""
-    defeats_quorum: bool = False
-    """Whether a non-default value is also unsafe when ``failover-quorum`` is enabled."""
     harmless: tuple[str, ...] = ()
     """Values that are as safe as the default."""
     safe_versions: str = ""
     """A regex of the servers, as in ``RedisView.version``, on which every value is safe."""
     durable_versions: str = ""
-    """Further servers on which it is safe with ``persistence=durable``, but not with a quorum."""
+    """Further servers on which it is safe with ``persistence=durable``."""
 
 
 _GUARDED = {
@@ -33,7 +31,6 @@ _GUARDED = {
         "1",
         "it may lose writes",
         ("durable",),
-        defeats_quorum=True,
         safe_versions=r"(7\.[024]|valkey 7\.2)\.\d+",
         durable_versions=r"(8\.0|valkey (8\.1|9\.1))\.\d+",
     ),
@@ -63,25 +60,23 @@ def canonical_name(name: str) -> str:
     return name.replace("slave", "replica").replace("primary", "master")
 
 
+def sends_before_aof_write(io_threads: str, version: str) -> bool:
+    """Whether a server may send a write to clients or replicas before it is in the AOF."""
+    guarded = _GUARDED["io-threads"]
+    return io_threads != guarded.default and not re.fullmatch(guarded.safe_versions, version)
+
+
 class Guarantees(Value):
     """The options that determine the durability of writes."""
 
     persistence: str = "fast"
-    failover_quorum: bool = False
 
     def violated(self, name: str, value: str, version: str = UNKNOWN_VERSION) -> Guarded | None:
         """Return the rule that forbids a setting's value on a server of this version, if any."""
         guarded = _GUARDED.get(canonical_name(name))
         if guarded is None or value.lower() in (guarded.default, *guarded.harmless):
             return None
-        safe = [guarded.safe_versions, "" if self.failover_quorum else guarded.durable_versions]
+        safe = (guarded.safe_versions, guarded.durable_versions)
         if version and any(re.fullmatch(each, version) for each in safe):
             return None
-        return guarded if self.option_at_risk(guarded) else None
-
-    def option_at_risk(self, guarded: Guarded) -> str | None:
-        """Return the option whose guarantee a guarded setting would break, if any."""
-        if guarded.defeats_quorum and self.failover_quorum:
-            return "failover-quorum"
-        is_at_risk = self.persistence in guarded.persistence
-        return f"persistence={self.persistence}" if is_at_risk else None
+        return guarded if self.persistence in guarded.persistence else None

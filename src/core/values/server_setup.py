@@ -113,8 +113,8 @@ class SetupView(Value):
     def settings_for(self, version: str) -> tuple[Setting, ...]:
         """Return the settings for a server of this version, with defaults for the unsafe ones.
 
-        A recorded setting becomes unsafe with a change of the charm, of the image, of
-        ``persistence`` or of ``failover-quorum``.
+        A recorded setting becomes unsafe with a change of the charm, of the image or of
+        ``persistence``.
         """
 
         def safe(setting: Setting) -> Setting:

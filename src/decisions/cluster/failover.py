@@ -24,13 +24,13 @@ from core.triggers import Departure
 from core.values.nodes import SentinelView
 from core.values.promotion import PromotionRequest
 from decisions import health
-from decisions.cluster import candidates, external_replicas
+from decisions.cluster import candidates, external_replicas, failover_quorum, forced_failover
 from decisions.data import recovery
 from decisions.health import down_ms, is_primary, knows_latest_epoch
 from decisions.settings.redis_config import min_replicas
 
 REVIVE_AFTER_MS = 60_000
-"""How long to wait for a lost primary's pod to return."""
+"""How long to wait for a lost primary's pod, unless ``health.awaits_volume``."""
 DEPARTURE_TIMEOUT_S = 600
 """How long a departing unit waits while no handover seems possible."""
 
@@ -208,13 +208,13 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     if primary in state.redis:
         yield from _finish_missed_handover(state, primary)
         yield s.Requeue(messages.WHY_NOT_NAMED)
-    elif not eligible and primary in state.leaving and down_ms(state) < REVIVE_AFTER_MS:
+    elif not eligible and primary in state.leaving and _is_awaited(state, primary):
         # The primary's unit still exists, so Kubernetes may bring its pod back. Wait for the pod.
         yield s.Requeue(messages.WHY_NO_OTHER)
     elif not eligible and health.lacks_room_to_replace(state, primary):
         yield s.Requeue(messages.WHY_NO_ROOM)
     elif not eligible and all(host in state.redis for host in state.planned):
-        yield from _promote_newest_data(state, state.leaving)
+        yield from _last_resort_steps(state, primary)
     elif not eligible:
         silent = state.units(h for h in state.planned if h not in state.redis)
         yield s.Requeue(messages.WHY_DATA_UNKNOWN.format(units=silent))
@@ -228,8 +228,13 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=unaware))
 
 
+def _is_awaited(state: ClusterState, primary: str) -> bool:
+    """Whether an ineligible replica must not replace a lost primary yet."""
+    return health.awaits_volume(state, primary) or down_ms(state) < REVIVE_AFTER_MS
+
+
 def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
-    """Choose a new primary if the old one does not return after a total outage."""
+    """Replace a lost primary that Sentinel does not replace, if that is permitted."""
     yield from _finish_missed_handover(state, primary)
     # After a total outage all replicas have replica-priority 0, so Sentinel promotes none. Wait
     # for the old primary first, since it has all the data. Do nothing if a Sentinel lacks a
@@ -251,15 +256,28 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield s.SentinelFailover(eligible)
     elif _may_lack_guard(state, primary):
         yield s.Requeue(messages.WHY_UNGUARDED.format(unit=state.unit(primary)))
+    elif not eligible and _is_awaited(state, primary):
+        yield s.Requeue(messages.WHY_NO_OTHER)
     elif waited_ms < REVIVE_AFTER_MS:
-        if not eligible:
-            yield s.Requeue(messages.WHY_NO_OTHER)
+        return
     elif health.lacks_room_to_replace(state, primary):
         yield s.Requeue(messages.WHY_NO_ROOM)
     elif not eligible:
-        yield from _promote_newest_data(state, state.leaving)
+        yield from _last_resort_steps(state, primary)
     else:
         yield s.SentinelFailover(eligible)
+
+
+def _last_resort_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
+    """Promote an ineligible replica, and record it if that gives up the primary's volume."""
+    steps = tuple(_promote_newest_data(state, state.leaving))
+    promotes = any(isinstance(step, s.AllowPromotion) for step in steps)
+    is_unsafe = (
+        promotes and state.config.persists and not health.has_returned_empty(state, primary)
+    )
+    if is_unsafe and not forced_failover.is_recorded(state, primary):
+        yield forced_failover.record_step(state, primary)
+    yield from steps
 
 
 def _may_lack_guard(state: ClusterState, primary: str) -> bool:
@@ -318,11 +336,16 @@ def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Ste
     yield from _force_once_eligible(state, hosts)
 
 
+def why_not_ranked(state: ClusterState, hosts: Iterable[str]) -> str | None:
+    """Return why the data of these hosts cannot be compared yet."""
+    some_skipped = any(health.has_skipped_loading(state, view) for view in state.redis.values())
+    return messages.WHY_NEWEST if some_skipped or any(map(state.is_loading, hosts)) else None
+
+
 def _promote_newest_data(state: ClusterState, departing: Collection[str]) -> Iterator[s.Step]:
     """Have the unit with the newest data promoted, among the planned ones and ``departing``."""
-    some_skipped = any(health.has_skipped_loading(state, view) for view in state.redis.values())
-    if some_skipped or any(map(state.is_loading, (*state.planned, *departing))):
-        yield s.Requeue(messages.WHY_NEWEST)
+    if reason := why_not_ranked(state, (*state.planned, *departing)):
+        yield s.Requeue(reason)
         return
     with_keys = {host for host, view in state.redis.items() if view.has_keys}
     # A unit without a data time began with an empty volume.
@@ -423,12 +446,13 @@ def _is_spare(state: ClusterState) -> bool:
     runs the unit's other hooks, of which there is one for each peer.
     """
     primary = health.primary_of(state)
-    if primary not in state.planned or not state.units_known or state.failover_quorum.activation:
+    if primary not in state.planned or not state.units_known:
         return False
     return (
         # The leader has told the clients about the remaining units.
         state.recorded_units == state.planned
         and not (state.is_leader or state.failing_over or state.handing_over)
+        and not failover_quorum.needs_departing_units(state)
         and all(_is_stable(state, host, primary) for host in state.planned)
         and all(state.sentinels[host].quorum == state.quorum for host in state.planned)
         and len(candidates.candidates(state, primary)) == len(state.planned) - 1

@@ -25,6 +25,7 @@ from core.steps import (
 )
 from core.values.access import PLAIN, Mode, ServedCertificate
 from core.values.observability import AlertGroup, AlertRule, BackupRecord, ScrapeJob, ScrapeTrust
+from decisions.cluster import forced_failover
 from decisions.data import restore_tests
 from decisions.security import tls_rollout
 
@@ -100,6 +101,8 @@ def recorded_facts(state: ClusterState) -> dict[str, object]:
     ]
     if last := state.metrics.last_failover:
         found.append(("redis_last_failover_seconds", None, int(last.split()[1]) / 1000))
+    if forced_s := forced_failover.latest_s(state):
+        found.append(("redis_last_forced_failover_timestamp_seconds", None, forced_s))
     for host in state.planned:
         record = state.tls.records.get(host)
         if record and record.redis_expires:

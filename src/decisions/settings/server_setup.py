@@ -79,7 +79,7 @@ def server_refusal(state: ClusterState, version: str) -> str | None:
     request, guarantees = state.setup.request, state.setup.guarantees
     for name, value in request.lines if request else ():
         if guarded := guarantees.violated(name, value, version):
-            server, option = versions.server(version), guarantees.option_at_risk(guarded)
+            server, option = versions.server(version), f"persistence={guarantees.persistence}"
             reason = f"remove {name}, since on {server} {guarded.harm} despite {option}"
             return messages.NOT_APPLIED.format(option="redis-conf", reasons=reason)
     return None

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The ``force-failover`` action, with unit 0 as a primary that waits."""
+"""The ``force-failover`` action, with unit 0 as a primary that waits or is down."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import pytest
 from ops import testing
 
 from core.values.failover_quorum import ForcedFailover, QuorumReport
+from core.values.promotion import PromotionRequest
 from tests.unit.support.juju import APP, Juju, host
 from workload import agent_reports
 from workload.agent import PodAgent
@@ -35,7 +36,6 @@ def promoted(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
     monkeypatch.setattr(PodAgent, "force_failover", force)
     monkeypatch.setattr(PodAgent, "show_quorum", lambda _, at: QuorumReport(at, is_waiting=True))
-    juju.config = {"failover-quorum": True}
     for _ in range(2):
         juju.config_changed(0)
     return found
@@ -55,6 +55,38 @@ def test_unit_must_be_named_if_another_may_have_more(juju: Juju, promoted: list[
         f"{APP}/1 replica 2 unknown {APP}/0",
         f"{APP}/2 replica - no record none",
     ]
+
+
+def test_newest_replica_replaces_primary_that_is_down(juju: Juju, monkeypatch: pytest.MonkeyPatch):
+    calls = []
+
+    def force(_: PodAgent, request: PromotionRequest, is_confirmed: bool) -> ForcedFailover:
+        calls.extend([(request["primary"], request["permitted"])] * is_confirmed)
+        return ForcedFailover(is_confirmed, chosen=request["permitted"][-1])
+
+    monkeypatch.setattr(PodAgent, "force_promotion", force)
+    with pytest.raises(testing.ActionFailed, match="No failover is waiting"):
+        juju.action(1, "force-failover", confirm=True)
+    cluster = juju.cluster
+    cluster.pause_agent_checks()
+    for number in (1, 2):
+        cluster.redises[host(number)].settings["replica-priority"] = "0"
+    cluster.advance(2)
+    cluster.kill(host(0))
+    cluster.advance(5)
+
+    with pytest.raises(testing.ActionFailed, match=f"Promoting {APP}/2 may lose .* {APP}/0 may"):
+        juju.action(1, "force-failover")
+    assert calls == []
+    results = juju.action(1, "force-failover", unit=f"{APP}/1", confirm=True)
+    assert f"{APP}/0, {APP}/2 may have" in results["may-be-lost"]
+    assert calls == [(host(0), [host(1)])]
+
+
+def test_status_warns_after_forced_failover(juju: Juju, promoted: list[str], monkeypatch):
+    juju.action(1, "force-failover", unit=f"{APP}/1", confirm=True)
+    monkeypatch.setattr(PodAgent, "show_quorum", lambda _, at: QuorumReport(at))
+    assert juju.update_status(0).app_status.message.startswith("Writes may be lost")
 
 
 def test_choice_of_sentinel_is_default_if_other_unit_is_gone(juju: Juju, promoted: list[str]):

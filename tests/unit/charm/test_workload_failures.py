@@ -171,8 +171,8 @@ def test_primary_is_called_silent_only_if_it_was_asked(
     juju: Juju, monkeypatch, error: WorkloadError, blames_primary: bool
 ):
     monkeypatch.setattr(PodAgent, "show_quorum", Mock(side_effect=error))
-    juju.config["failover-quorum"] = True
-    message = juju.update_status(0).app_status.message
+    juju.update_status(0)
+    message = juju.action(0, "status")["failover-quorum"]
     assert "failover-quorum" in message
     assert (str(c.QUORUM_PORT) in message) == blames_primary
 

@@ -90,11 +90,10 @@ def test_invalid_conf_is_rejected_with_reason(text: str, words: str):
     ],
 )
 @pytest.mark.parametrize("persistence", ["durable", "fast", "none"])
-@pytest.mark.parametrize("quorum", [False, True])
 def test_unsafe_setting_is_rejected_and_reset_to_default(
-    line: str, default: str, refused_with: str, persistence: str, quorum: bool
+    line: str, default: str, refused_with: str, persistence: str
 ):
-    guarantees = Guarantees(persistence, quorum)
+    guarantees = Guarantees(persistence)
     name, value = line.split()
     assert redis_conf.request("", f"{line}\n{name} {default.upper()}", guarantees).lines
     recorded = Setup(settings=(Setting("hz", "20"), Setting(name, value)))

@@ -12,10 +12,13 @@ import constants as c
 import messages
 from core.parsers.options import Config
 from core.state import ClusterState
-from core.steps import AllowPromotion, Handover, SentinelFailover, SetQuorum
+from core.steps import AllowPromotion, Handover, SentinelFailover, SetQuorum, SetUnitData
 from core.triggers import Departure, Switchover
+from core.values.failover_quorum import Activation, QuorumView, UnsafeFailover
 from core.values.nodes import RedisView
+from decisions.cluster import forced_failover
 from decisions.cluster.failover import REVIVE_AFTER_MS, promotion_request
+from decisions.monitoring.metrics import recorded_facts
 from errors import ErrorKind
 from loop.status import app_statuses
 from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons, with_priority
@@ -43,8 +46,12 @@ def unsynced(**changes: object) -> RedisView:
 
 
 def after_outage(down_ms: int) -> ClusterState:
-    """Return a state after a full outage: the primary is down and no replica has synced."""
-    state = with_redis(at_rest(host=H1), h0=None)
+    """Return a state after a full outage: the primary is down and no replica has synced.
+
+    ``failover-quorum`` is off, and the last resort is on record already.
+    """
+    quorum = QuorumView(unsafe_failovers=(UnsafeFailover(0, H0),))
+    state = with_redis(replace(at_rest(host=H1), failover_quorum=quorum), h0=None)
     state = replace(state, redis={H1: unsynced(), H2: unsynced()}, data_times={H1: 10.0, H2: 20.0})
     return all_sentinels(with_sentinels(state, h0=None), primary_down_ms=down_ms)
 
@@ -53,6 +60,73 @@ def test_recovery_waits_for_old_primary_first():
     state = after_outage(REVIVE_AFTER_MS - 1)
     assert "waiting for the primary to come back, since no replica is eligible" in reasons(state)
     assert acting_steps(state) == ()
+
+
+def by_default(size: int = 3) -> ClusterState:
+    """Return a state an hour after a full outage, in which only the primary's Redis is missing."""
+    state = with_redis(at_rest(size, host=H1), h0=None)
+    state = replace(state, redis=dict.fromkeys(state.redis, unsynced(has_keys=True)))
+    state = replace(state, failover_quorum=QuorumView(True, Activation(1, size > 2)))
+    known = tuple(replace(each, priority=0) for each in state.sentinels[H1].replicas)
+    return all_sentinels(state, primary_down_ms=3_600_000, replicas=known)
+
+
+@pytest.mark.parametrize("size", [2, 3, 5])
+def test_ineligible_replica_is_not_promoted_while_volume_of_primary_may_return(size: int):
+    state = by_default(size)
+    for each in (state, with_sentinels(state, h0=None)):
+        assert acting_steps(each) == ()
+        status = next(app_statuses(each)).message
+        assert "redis-k8s/0" in status and status.endswith("; see force-failover")
+        assert forced_failover.lost_primary(each) == H0
+
+
+@pytest.mark.parametrize("size", [2, 3])
+def test_ineligible_replica_is_promoted_if_no_volume_can_return(size: int):
+    state = by_default(size)
+    cache = replace(state, config=Config(persistence="none"))
+    for each in (replace(state, empty=frozenset({H0})), cache):
+        steps = acting_steps(each)
+        assert AllowPromotion(state.planned[1:]) in steps
+        assert c.UNSAFE_FAILOVER_KEY not in str(steps)
+
+
+@pytest.mark.parametrize("size", [2, 3, 5])
+def test_lost_primary_is_awaited_until_its_unit_is_removed(size: int):
+    departing = leaving(with_sentinels(by_default(size), h0=None), H0)
+    assert not any(isinstance(step, AllowPromotion) for step in acting_steps(departing))
+    status = next(app_statuses(departing)).message
+    assert "redis-k8s/0" in status and status.endswith("; see force-failover")
+    assert forced_failover.lost_primary(departing) == H0
+    steps = acting_steps(replace(departing, leaving=frozenset()))
+    assert AllowPromotion(departing.planned) in steps and c.UNSAFE_FAILOVER_KEY in str(steps)
+
+
+def test_force_failover_needs_lost_primary_and_majority_of_three_or_more():
+    state = by_default()
+    for each in (
+        at_rest(),
+        with_sentinels(state, h0=None, h2=None),
+        with_redis(state, h2=primary()),
+        all_sentinels(state, primary_down_ms=0),
+        replace(state, redis_refusals={H0: ErrorKind.LOADING}),
+    ):
+        assert forced_failover.lost_primary(each) is None
+
+
+def test_last_resort_is_reported_for_an_hour_once_primary_is_replaced():
+    state = replace(after_outage(REVIVE_AFTER_MS), failover_quorum=QuorumView(), now_s=600)
+    record = UnsafeFailover(600, H0)
+    assert acting_steps(state) == (
+        SetUnitData(c.UNSAFE_FAILOVER_KEY, record.encode()),
+        AllowPromotion((H1, H2)),
+    )
+    state = replace(state, failover_quorum=QuorumView(unsafe_failovers=(record,)))
+    assert forced_failover.note(state) is None and "forced" not in str(recorded_facts(state))
+    state = replace(state, recorded_primary=H1)
+    assert forced_failover.note(state) == "Writes may be lost: a failover was forced at 00:10 UTC"
+    assert "failover_timestamp_seconds', 'expr': 'vector(600)" in str(recorded_facts(state))
+    assert forced_failover.note(replace(state, now_s=601 + 3600)) is None
 
 
 def test_units_with_data_are_permitted_after_timeout():

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.parsers.options import Config
-from core.state import ClusterState
+from core.state import ClusterState, RolloutView
 from core.steps import Requeue, SetAppData
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.standby import StandbyView
@@ -21,6 +21,18 @@ IN_EFFECT = QuorumReport(H0, members=(H0, H1, H2))
 
 def state(report: QuorumReport | None = IN_EFFECT, recorded=ON, size=3, is_wanted=True):
     return replace(at_rest(size), failover_quorum=QuorumView(is_wanted, recorded, report))
+
+
+def aged(seen: ClusterState, uptime_s: int = 61, on_s: int = 61) -> ClusterState:
+    views = {host: replace(view, uptime_s=uptime_s) for host, view in seen.redis.items()}
+    return replace(seen, redis=views, now_s=on_s)
+
+
+def unelected() -> ClusterState:
+    """Return the state of a hook before the first election, which asks no pod agent."""
+    seen = state(None)
+    settings = {**seen.redis[H0].settings, c.LOGIN_SETTING: c.REPLICATION_USER}
+    return with_redis(seen, h0=replace(seen.redis[H0], settings=settings))
 
 
 def recorded(seen: ClusterState) -> Activation:
@@ -57,9 +69,58 @@ def test_failover_quorum_stays_on_until_leader_disables_it():
         (replace(state(), standby=StandbyView(epoch=1)), "read-only"),
     ],
 )
-def test_status_explains_unmet_precondition(seen: ClusterState, reason: str):
+def test_only_status_action_explains_unmet_precondition(seen: ClusterState, reason: str):
     assert not recorded(seen).is_on
-    assert reason in str(failover_quorum.note(seen))
+    off = aged(replace(seen, failover_quorum=QuorumView(True)))
+    assert (failover_quorum.note(off), list(failover_quorum.leader_steps(off))) == (None, [])
+    assert reason in failover_quorum.action_results(off)["failover-quorum"]
+
+
+@pytest.mark.parametrize("published", [{}, {H0: "new"}, {H0: "new", H2: "new"}])
+def test_election_is_not_turned_on_or_off_during_refresh(published: dict[str, str]):
+    rollout = RolloutView("new", "old", published)
+    off = aged(replace(state(None, recorded=Activation()), rollout=rollout))
+    on = aged(replace(state(replace(IN_EFFECT, silent=(H1,))), rollout=rollout))
+    for seen in (off, on):
+        assert (failover_quorum.note(seen), list(failover_quorum.leader_steps(seen))) == (None, [])
+    assert "after the refresh" in failover_quorum.action_results(off)["failover-quorum"]
+    done = replace(off, rollout=RolloutView("new", "old", dict.fromkeys(off.planned, "new")))
+    assert recorded(done) == Activation(1, True, since_s=61)
+
+
+def test_election_is_off_while_network_policy_closes_its_port():
+    seen = unelected()
+    assert failover_quorum.hosts_to_probe(seen) == [H1, H2]
+    assert failover_quorum.hosts_to_probe(state()) == [], "it stays on after the first election"
+    view = replace(seen.failover_quorum, unreachable=(H2,))
+    off = recorded(replace(seen, failover_quorum=view))
+    assert not off.is_on
+    closed = replace(seen, failover_quorum=replace(view, recorded=off))
+    assert list(failover_quorum.leader_steps(closed)) == []
+    assert failover_quorum.note(closed) == (
+        "failover-quorum is not in effect: no answer from redis-k8s/2 on port 6382"
+    )
+
+
+@pytest.mark.parametrize("silent", ["h0", "h2"])
+def test_election_is_not_turned_on_while_a_unit_cannot_be_probed(silent: str):
+    seen = with_redis(state(None, recorded=Activation()), **{silent: None})
+    assert list(failover_quorum.leader_steps(seen)) == []
+    assert recorded(replace(seen, initialised=False)).is_on
+
+
+def test_missing_first_election_is_polled_for_a_minute_and_then_reported():
+    for young in (aged(unelected(), uptime_s=5), aged(unelected(), on_s=5)):
+        assert failover_quorum.note(young) is None
+        assert [type(step) for step in failover_quorum.leader_steps(young)] == [Requeue]
+    late = aged(unelected())
+    assert failover_quorum.note(late) == (
+        "failover-quorum is not in effect: it starts when all units answer each other on port 6382"
+    )
+    assert list(failover_quorum.leader_steps(late)) == []
+    # The first election also waits for a unit that is down or syncs, which other statuses name.
+    for view in (None, replace(late.redis[H1], link_up=False)):
+        assert failover_quorum.note(with_redis(late, h1=view)) is None
 
 
 @pytest.mark.parametrize(
@@ -74,18 +135,19 @@ def test_status_explains_unmet_precondition(seen: ClusterState, reason: str):
 )
 def test_quorum_is_in_effect_only_after_primary_confirms(report: QuorumReport | None, words: str):
     assert words in failover_quorum.action_results(state(report))["failover-quorum"]
-    assert [type(step) for step in failover_quorum.leader_steps(state(report))] == [Requeue]
     assert "WAIT 1 " in failover_quorum.action_results(state())["failover-quorum"]
     assert list(failover_quorum.leader_steps(state())) == []
 
 
 def test_member_that_does_not_vote_is_named_and_polled():
-    seen = state(replace(IN_EFFECT, silent=(H1,)))
+    seen = aged(state(replace(IN_EFFECT, silent=(H1,))))
     reason = "no answer from redis-k8s/1 on port 6382"
     text = f"failover-quorum lacks votes: {reason}"
     assert failover_quorum.note(seen) == text
     assert failover_quorum.action_results(seen) == {"failover-quorum": text}
     assert list(failover_quorum.leader_steps(seen)) == [Requeue(reason)]
+    # A Redis may answer the charm before its pod agent is known to the primary's.
+    assert failover_quorum.note(aged(seen, uptime_s=5)) is None
     # The status Degraded names a unit that is down.
     down = with_redis(seen, h1=None)
     assert (failover_quorum.note(down), list(failover_quorum.leader_steps(down))) == (None, [])

@@ -11,11 +11,14 @@ import pytest
 from msgspec.structs import replace
 
 import constants as c
+import messages
 from core.parsers import redis_conf
 from core.state import ClusterState
 from core.steps import RestartRedis, WriteFiles
+from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.guarantees import UNKNOWN_VERSION, Guarantees
 from core.values.server_setup import Setting, Setup, SetupView
+from decisions.cluster import failover_quorum
 from decisions.settings import pending_restart, redis_config, restarts, server_setup
 from errors import WorkloadError
 from loop import setup_check
@@ -25,8 +28,7 @@ from workload import pod_files
 SAFE = ("7.0.15", "7.2.16", "7.4.1", "valkey 7.2.7")
 WAIT_FOR_FSYNC = ("8.0.2", "valkey 8.1.1", "valkey 9.1.2")
 UNSAFE = ("7.9.224", "8.8.0", "8.10.0", "17.2.0", "valkey 8.0.1", "valkey 9.2.0", "other 7.2.0")
-DURABLE, QUORUM = Guarantees("durable"), Guarantees("fast", failover_quorum=True)
-BOTH = Guarantees("durable", failover_quorum=True)
+DURABLE = Guarantees("durable")
 OLD, NEW = "7.2.16", "8.8.0"
 
 
@@ -49,8 +51,6 @@ def state(
     ("guarantees", "is_strict"),
     [
         (DURABLE, True),
-        (QUORUM, True),
-        (BOTH, True),
         (Guarantees("fast"), False),
         (Guarantees("none"), False),
     ],
@@ -58,7 +58,7 @@ def state(
 def test_threads_are_withheld_only_from_unsafe_server(
     guarantees: Guarantees, is_strict: bool, version: str
 ):
-    is_refused = is_strict and version not in SAFE + WAIT_FOR_FSYNC * (guarantees == DURABLE)
+    is_refused = is_strict and version not in SAFE + WAIT_FOR_FSYNC
     found = state(guarantees)
     files = {each.path: each.text for each in pod_files.redis_files(found, IMAGE, None, version)}
     lines = [line for line in files[c.REDIS_CONF].splitlines() if line.startswith("io-threads")]
@@ -67,14 +67,11 @@ def test_threads_are_withheld_only_from_unsafe_server(
     assert found.setup.depends_on_version == is_strict
 
 
-@pytest.mark.parametrize(
-    ("guarantees", "option"), [(DURABLE, "persistence=durable"), (QUORUM, "failover-quorum")]
-)
-def test_status_names_server_and_option(guarantees: Guarantees, option: str):
-    text = server_setup.server_refusal(state(guarantees), NEW)
+def test_status_names_server_and_option():
+    text = server_setup.server_refusal(state(DURABLE), NEW)
     assert text == (
         "redis-conf is not applied: remove io-threads, since on Redis 8.8.0 it may lose writes "
-        f"despite {option}"
+        "despite persistence=durable"
     )
     assert len(text) <= 120
 
@@ -102,7 +99,7 @@ def test_each_server_is_judged_by_its_own_version(
 
 @pytest.mark.parametrize(
     ("guarantees", "threads", "due"),
-    [(QUORUM, 4, "1"), (QUORUM, 1, None), (Guarantees(), 1, "4"), (Guarantees(), 4, None)],
+    [(DURABLE, 4, "1"), (DURABLE, 1, None), (Guarantees(), 1, "4"), (Guarantees(), 4, None)],
 )
 def test_threads_follow_guarantee_at_run_time(
     guarantees: Guarantees, threads: int, due: str | None
@@ -111,9 +108,14 @@ def test_threads_follow_guarantee_at_run_time(
     assert redis_config.due(found).get("io-threads") == due
 
 
-@pytest.mark.parametrize(("before", "after"), [(Guarantees(), QUORUM), (DURABLE, BOTH)])
-def test_files_are_outdated_once_quorum_is_requested(before: Guarantees, after: Guarantees):
-    assert pod_files.fingerprint(state(before)) != pod_files.fingerprint(state(after))
+@pytest.mark.parametrize("version", [*SAFE, *WAIT_FOR_FSYNC, *UNSAFE])
+def test_election_keeps_threads_and_warns_of_unsafe_server(version: str):
+    quorum = QuorumView(True, Activation(1, True), QuorumReport(H0, members=(H0, H1, H2)))
+    found = replace(state(Guarantees(), *[(version, 4)] * 3), failover_quorum=quorum)
+    assert not (server_setup.running_server_refusal(found) or pending_restart.hosts(found))
+    assert failover_quorum.note(found) == (None if version in SAFE else messages.QUORUM_IO_THREADS)
+    single = replace(state(Guarantees(), *[(version, 1)] * 3), failover_quorum=quorum)
+    assert failover_quorum.note(single) is None
 
 
 def test_failed_version_check_does_not_keep_redis_from_starting():

@@ -12,7 +12,7 @@ import messages
 from core.state import ClusterState
 from core.steps import Handover, Requeue, ShutDown, StartService
 from core.triggers import Routine, Stop
-from core.values.failover_quorum import Activation, QuorumView
+from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView
 from core.values.pod import ContainerView
 from decisions.cluster.failover import DEPARTURE_TIMEOUT_S, may_yet_hand_over
@@ -57,6 +57,19 @@ def scaled_down(*hosts: str, guard: int = 1) -> ClusterState:
 
 
 SPARE = scaled_down(H3, H4)
+
+
+def with_election(report: QuorumReport | None) -> ClusterState:
+    return replace(SPARE, failover_quorum=QuorumView(True, Activation(1, True), report))
+
+
+@pytest.mark.parametrize(
+    "report", [QuorumReport(H0, members=(H0, H1, H2)), QuorumReport(H0, has_record=False)]
+)
+def test_departing_replica_stops_early_once_no_election_needs_it(report: QuorumReport):
+    assert ShutDown() in acting_steps(with_election(report))
+
+
 NOT_SPARE = {
     "two units remain": scaled_down(H2, H3, H4, guard=0),
     "the primary leaves": scaled_down(H0, H4),
@@ -70,7 +83,8 @@ NOT_SPARE = {
     "ineligible replica": with_redis(SPARE, h1=replica(H0, priority=0)),
     "failover": all_sentinels(SPARE, failing_over=True),
     "handover": with_redis(SPARE, h0=replace(SPARE.redis[H0], handover_locks=1)),
-    "failover quorum": replace(SPARE, failover_quorum=QuorumView(True, Activation(1, True))),
+    "unknown members": with_election(None),
+    "old members": with_election(QuorumReport(H0, members=(H0, H1, H2, H3))),
 }
 
 

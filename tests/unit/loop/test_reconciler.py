@@ -23,7 +23,6 @@ from core.steps import (
 )
 from core.triggers import Departure, Routine, Stop, Switchover, Trigger
 from core.values import redis_interface
-from core.values.failover_quorum import Activation, QuorumView
 from core.values.pod import ContainerView, Mark
 from core.values.redis_interface import Client
 from errors import WorkloadError
@@ -322,6 +321,5 @@ def test_only_an_active_follower_ignores_its_peers():
         replace(state, is_leader=True),
         all_sentinels(state, has_majority=False),
         replace(state, backups=replace(state.backups, restoring=frozenset({H2}))),
-        replace(state, failover_quorum=QuorumView(True, Activation(1, is_on=True))),
     ):
         assert reconciler.depends_on_peers(other)

@@ -24,7 +24,7 @@ from core.steps import Requeue
 from core.triggers import Departure, Stop, Switchover
 from core.values.access import PLAIN, Mode, MutualTlsView, ServedCertificate, TlsRecord, TlsView
 from core.values.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
-from core.values.failover_quorum import Activation, QuorumReport, QuorumView
+from core.values.failover_quorum import QuorumReport, QuorumView, UnsafeFailover
 from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize
 from core.values.nodes import KnownReplica, Logins
@@ -900,12 +900,8 @@ APPLICATION["active"] = [
         archiving(ArchiverReport("why")),
     ),
     (
-        "failover-quorum is not in effect: it starts when all units answer",
-        replace(at_rest(), failover_quorum=QuorumView(True)),
-    ),
-    (
-        messages.QUORUM_UNCONFIRMED,
-        replace(at_rest(), failover_quorum=QuorumView(True, Activation(1, True))),
+        "Writes may be lost: a failover was forced at 00:01 UTC",
+        replace(at_rest(), failover_quorum=QuorumView(unsafe_failovers=(UnsafeFailover(60),))),
     ),
     (
         f"shop sent an invalid valkey-client request: {messages.WHY_BAD_ID}",

@@ -28,7 +28,7 @@ NO_WRITES = re.compile(
 )
 """Matches the application statuses that say that writes fail."""
 LASTING_NOTES = re.compile(
-    r"Continuous backup has a gap|see list-backups|failover-quorum is not in effect: it need"
+    r"Continuous backup has a gap|see list-backups"
     r"|Port 6384 is open without TLS"
     r"|The volume has \d+ MiB, and data up to maxmemory"
 )

@@ -219,33 +219,68 @@ func (all Votes) describe(vote Vote, existing []string) Candidate {
 	return found
 }
 
+// Ballot has the votes of the units that answer, for an operator's choice. Without the option it is empty.
+type Ballot struct {
+	cluster *config.Cluster
+	all     responses
+}
+
+// Poll asks every unit for its vote, and changes nothing.
+func Poll(ctx context.Context, c *config.Cluster) Ballot {
+	if c.FailoverQuorum == "" {
+		return Ballot{cluster: c}
+	}
+	vote := func(host string) (Response, error) { return call(ctx, c, host, verbVote, request{}) }
+	return Ballot{c, gather(nil, c.PeersAndLeaving(), &errlog.Log{}, vote, nil)}
+}
+
+// HasElection reports whether host has voted, and needs to win an election as the primary.
+func (b Ballot) HasElection(host string) bool {
+	_, hasVoted := b.all.votes().of(host)
+	return hasVoted && b.all.votes().Latest() > 0
+}
+
+// Compare describes all voters, and returns the units whose confirmed writes host may lack.
+func (b Ballot) Compare(host string) (found ForceResult) {
+	votes := b.all.votes()
+	for _, each := range votes {
+		candidate := votes.describe(each, b.cluster.PeersAndLeaving())
+		if found.Candidates = append(found.Candidates, candidate); each.Host == host {
+			found.Units = candidate.Units
+		}
+	}
+	return found
+}
+
+// Override lets host win its next election without evidence. primary is the host that Sentinel names.
+func (b Ballot) Override(ctx context.Context, primary, host string) error {
+	g := Generation{Number: b.all.votes().Latest() + forcedLead, Primary: primary}
+	_, err := call(ctx, b.cluster, host, verbForce, request{Generation: g})
+	if node.IsErrorReply(err) || node.IsConnRefused(err) {
+		return err
+	}
+	errlog.Warn(err, "quorum: the chosen unit has not replied, and may be promoted all the same")
+	return nil
+}
+
 // Force overrides failover-quorum when the primary cannot get enough votes. It returns the units whose writes may be lost if host
 // becomes the primary. If isConfirmed is true, it also promotes host and waits for the result.
 func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (ForceResult, error) {
-	existing := c.PeersAndLeaving()
-	all := gather(nil, existing, &errlog.Log{}, func(each string) (Response, error) { return call(ctx, c, each, verbVote, request{}) }, nil)
+	ballot := Poll(ctx, c)
 	isWaiting := func(each Response) bool {
 		return each.Vote.Host == primary && each.Status != nil && each.Status.IsWaiting
 	}
-	chosen, hasVoted := all.votes().of(host)
-	if !slices.ContainsFunc(all, isWaiting) {
+	if !slices.ContainsFunc(ballot.all, isWaiting) {
 		return ForceResult{}, errors.New("the primary no longer waits")
-	} else if !hasVoted {
+	} else if _, hasVoted := ballot.all.votes().of(host); !hasVoted {
 		return ForceResult{}, fmt.Errorf("%s does not answer", config.ShortName(host))
 	}
-	forced := ForceResult{Units: all.votes().describe(chosen, existing).Units}
-	for _, each := range all {
-		forced.Candidates = append(forced.Candidates, all.votes().describe(each.Vote, existing))
-	}
+	forced := ballot.Compare(host)
 	if !isConfirmed {
 		return forced, nil
-	}
-	g := Generation{Number: all.votes().Latest() + forcedLead, Primary: primary}
-	_, err := call(ctx, c, host, verbForce, request{Generation: g})
-	if node.IsErrorReply(err) || node.IsConnRefused(err) {
+	} else if err := ballot.Override(ctx, primary, host); err != nil {
 		return ForceResult{}, err
 	}
-	errlog.Warn(err, "quorum: the chosen unit has not replied, and may be promoted all the same")
 	forced.IsPromoted = poll.Until(forceLimit, poll.Short, func() bool {
 		response, _ := call(ctx, c, host, verbVote, request{}) // On error, keep polling.
 		return response.IsOpen
