@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import re
+import signal
 import socket
 
 import pytest
@@ -90,6 +92,39 @@ def test_busy_primary_that_dies_is_replaced_without_waiting_for_limit(real_clust
     primary.kill()
     wait_until(lambda: all(timer_ms(node) < BUSY_TIMER_MS for node in others), "the timers fall")
     wait_until(lambda: any(node.redis.view().is_primary for node in others), "one is promoted")
+
+
+@pytest.mark.extended
+def test_pod_that_is_frozen_beyond_limit_is_replaced_and_confirms_nothing(
+    real_cluster: RealCluster,
+):
+    old, others = real_cluster.primary_node, real_cluster.replica_nodes
+    for node in others:
+        node.apply(minStall=3)
+    waiting = old.client(timeout_s=TIMEOUT_S).connection_pool.get_connection()
+    for group in old.agent_groups:
+        os.killpg(group, signal.SIGSTOP)
+    try:
+        old.freeze()
+        waiting.send_command("SET", "queued", 1)
+        waiting.send_command("WAIT", 1, 1000)
+        wait_for_timers(others, 6000)
+        wait_until(lambda: any(node.redis.view().is_primary for node in others), "one is promoted")
+        wait_until(
+            lambda: all(node.redis.view().primary_host != old.host for node in others),
+            "the other replica follows",
+        )
+    finally:
+        old.thaw()
+        for group in old.agent_groups:
+            os.killpg(group, signal.SIGCONT)
+    confirmations = 0
+    with contextlib.suppress(redis.RedisError):
+        waiting.read_response()
+        confirmations = waiting.read_response()
+    assert confirmations == 0
+    real_cluster.settle()
+    assert "queued" not in real_cluster.keys(real_cluster.primary)
 
 
 @pytest.mark.extended

@@ -230,14 +230,11 @@ def test_unresolvable_peer_does_not_prevent_failover(trio: Cluster):
         reset_hosts_file(trio, other)
         trio.until(lambda: not_eligible(trio, other), hold_s=2)
         trio.until(trio.not_served)
-        trio.model.freeze(old, "redis")
-        try:
+        with trio.redis_down(old):
             trio.until(
                 lambda: [] if trio.recorded_primary() == other else ["there is no failover"],
-                limit_s=16 + 20,  # A frozen primary counts as busy for 16 s more than down-after.
+                limit_s=20,
             )
-        finally:
-            trio.model.thaw(old, "redis")
 
 
 @pytest.mark.long

@@ -118,10 +118,10 @@ def test_failover_is_recorded_without_update_status(trio: Cluster):
     primary = trio.primary()
     trio.model.elect(trio.replicas()[0])
     hooks = len(trio.model.hooks())
-    # Freeze rather than kill the pod, so that its own hooks cannot trigger the update.
-    trio.model.freeze(primary)
+    # Keep the pod away, so that its own hooks cannot trigger the update.
+    trio.model.kill_pod(primary, hold_s=3600)
     until_failover_is_recorded(trio, primary)
-    trio.model.thaw(primary)
+    trio.model.return_pod(primary)
     trio.until(lambda: recorded_primary_mismatch(trio))
     names = {hook.name for hook in trio.model.hooks(hooks)}
     assert "sentinel-pebble-custom-notice" in names
@@ -288,11 +288,10 @@ def test_dns_outage_does_not_prevent_failover(trio: Cluster):
             trio.tick(unit)
         assert trio.not_active(3) == []
         assert trio.not_served() == []
-        trio.model.freeze(old, "redis")
-        until_failover_is_recorded(trio, old)
+        with trio.redis_down(old):
+            until_failover_is_recorded(trio, old)
     finally:
         trio.model.settings({"dns_mode": "ok"})
-    trio.model.thaw(old, "redis")
 
 
 @pytest.mark.long

@@ -223,6 +223,7 @@ def test_old_and_new_agents_fail_over_together_and_roll_back(has_quorum: bool, t
             wait_until_healthy()
             cluster.until(lambda unit=primary: differs(cluster.recorded_primary(), unit))
             cluster.model.elect(UNITS[1])
+            # The two old Sentinels do not wait for a busy primary, and are a majority.
             cluster.model.freeze(primary, "redis")
             cluster.until(
                 lambda unit=primary: ["no failover"] * (cluster.recorded_primary() == unit)
@@ -349,8 +350,8 @@ def test_rollback_is_offered_only_while_primary_has_old_rdb_format(tmp_path: Pat
         cluster.wait_for_status(units[2], "active", ROLLBACK_HINT)
 
         # Only refreshed units are left to take over. A restart alone can be too quick for that.
-        cluster.model.freeze(units[2], "redis")
-        assert cluster.primary() != units[2]
+        with cluster.redis_down(units[2]):
+            assert cluster.primary() != units[2]
         cluster.model.oom(units[2], "redis")
         cluster.wait_for_status(units[2], "blocked", "cannot read the data of the")
         cluster.wait_for_status(APP, "blocked", "paused, 3 of 4 pods")

@@ -6,10 +6,12 @@
 import contextlib
 import time
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 
 from tests.lab.helpers.lab_cluster import Cluster
+from trials.ca import CertificateAuthority
 from trials.chaos.freezes import slow_script
 from trials.clients import checker, wire
 
@@ -116,3 +118,14 @@ def test_pair_and_cache_keep_their_busy_primary(
     with patient_writers(cluster, "own-"):
         assert block(cluster, primary, seconds, "written") == ["OK"]
     assert info(cluster, primary, "role", "run_id", "sync_full") == before
+
+
+def test_busy_primary_keeps_its_role_with_tls(tmp_path: Path):
+    """A stalled Redis completes no handshake, although its kernel accepts the connection."""
+    ca = CertificateAuthority("unit CA")
+    with Cluster("stalls-tls", tmp_path) as cluster:
+        cluster.deploy(3, {"enable-tls": True}, ca.issue("redis").write(tmp_path))
+        cluster.until_formed(3, lambda: {"ca": ca.pem})
+        with undisturbed(cluster, "tls-") as primary:
+            assert block(cluster, primary, 6, "written") == ["OK"]
+        assert_brief_refusal(cluster)

@@ -18,7 +18,7 @@ from trials.bench.runner import Reports
 from trials.chaos import faults
 from trials.cluster import ROOT, Cluster
 
-FAULTS = ("switchover", "kill-process", "lose-pod", "freeze")
+FAULTS = ("switchover", "kill-process", "lose-pod")
 UNITS = 3
 TURNS = 11
 SIDES = {"without": {"failover-quorum": False}, "with": {}}

@@ -31,6 +31,8 @@ from trials.writers import Writers
 MIN_UNITS, MAX_UNITS = 3, 5
 MAX_DELAY_S = 2.0
 """Maximum delay between two faults of a round."""
+BUSY_TIMER_S = 18.0
+"""How long Sentinel waits for a frozen pod before it fails over."""
 PERIOD_S = 0.02
 RECOVERY_LIMIT_S = 240.0
 
@@ -38,7 +40,8 @@ _WEIGHTS = {
     "cut-link": 8,
     "lose-pod": 8,
     "kill-process": 3,
-    "freeze": 3,
+    "freeze": 1,
+    "freeze-pod": 2,
     "isolate": 2,
     "delete-pod": 2,
     "switchover": 2,
@@ -46,7 +49,7 @@ _WEIGHTS = {
     "empty": 1,
     "refresh": 0.2,
 }
-_WITHOUT_RESTART = ("cut-link", "isolate", "freeze", "switchover")
+_WITHOUT_RESTART = ("cut-link", "isolate", "freeze", "freeze-pod", "switchover")
 """Faults that restart no Redis.
 
 Only these are combined with a wiped volume, because a restart could then need manual recovery.
@@ -74,7 +77,9 @@ def _fault(
     at_s: float, verb: str, unit: int, peer: int, direction: str | None, seconds: float
 ) -> Event:
     """Return a fault of a unit; unit 0 is the primary at the start of the round."""
-    duration_s = seconds / 2 if verb == "freeze" else seconds
+    duration_s = {"freeze": seconds / 2, "freeze-pod": BUSY_TIMER_S + seconds / 2}.get(
+        verb, seconds
+    )
     return Event(at_s, verb, "ranked", unit, duration_s, peer, direction)
 
 

@@ -47,6 +47,8 @@ def inject(injector: Injector, event: Event, unit: str) -> None:
         injector.cut_links(unit, others, seconds, event.direction)
     elif verb == "freeze":
         injector.freeze(unit, seconds)
+    elif verb == "freeze-pod":
+        injector.freeze_pod(unit, seconds)
     elif verb == "delete-pod":
         injector.delete_pods(unit)
     elif verb == "lose-pod":

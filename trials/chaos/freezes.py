@@ -63,12 +63,8 @@ def long_command(injector: Injector, seconds: float = FREEZE_S) -> None:
 
 def freeze_pod(injector: Injector, seconds: float = FREEZE_S) -> None:
     """Freeze all processes of the primary's pod, as in a VM live migration."""
-    unit = injector.primary()
-    injector.log(f"freeze all processes of {unit} for {seconds:g} s")
     with expect_no_failover(injector):
-        injector.model.freeze(unit)
-        time.sleep(seconds)
-        injector.model.thaw(unit)
+        injector.freeze_pod(injector.primary(), seconds)
 
 
 def contention(injector: Injector) -> None:

@@ -188,6 +188,13 @@ class Injector:
         self.model.thaw(unit, "redis", wire.SERVER)
         self.log(f"thaw {unit}")
 
+    def freeze_pod(self, unit: str, seconds: float) -> None:
+        """Stop all processes of a unit's pod for a while, so that its agent cannot act."""
+        self.log(f"freeze all processes of {unit} for {seconds:.1f} s")
+        self.model.freeze(unit)
+        time.sleep(seconds)
+        self.model.thaw(unit)
+
     def slow_disk(self, unit: str, seconds: float, delay_s: float) -> None:
         """Delay every disk write of a unit's Redis by ``delay_s``, for ``seconds``."""
         self.log(f"each write of {unit} to its disk takes {delay_s:g} s")

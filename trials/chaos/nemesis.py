@@ -34,8 +34,10 @@ _WEIGHTS = {
 
 def allowed_by(verbs: Collection[str]) -> Allowed:
     """Return what a round may lose; planned changes and kills must lose nothing replicated."""
+    # A frozen Redis is only busy, and loses nothing unless another event meets it.
+    only_stalls = set(verbs) <= {"freeze", "elect", "update-status"}
     return Allowed(
-        any_loss=any(verb in LOSSY for verb in verbs),
+        any_loss=any(verb in LOSSY for verb in verbs) and not only_stalls,
         last_write="kill-pod" in verbs or "kill-all" in verbs,
     )
 

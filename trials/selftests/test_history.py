@@ -239,6 +239,7 @@ def test_planned_changes_and_kills_allow_no_loss():
 
     assert not may_lose("switchover", "delete-pod", "add", "remove", "elect")
     assert not may_lose("kill-process", "kill-pod", "kill-all", "switchover", "remove")
+    assert not may_lose("freeze", "elect")
     assert may_lose("cut")
     assert may_lose("kill-pod", "freeze")
 

@@ -314,6 +314,16 @@ class Cluster(cluster.Cluster):
         with self.restarting(kind, unit):
             assert self.model.kill_process(unit, kind, wire.SERVER)
 
+    @contextlib.contextmanager
+    def redis_down(self, unit: str) -> Iterator[None]:
+        """Kill a unit's Redis, and keep it down during the block. Its Sentinel still votes."""
+        self.model.freeze(unit, "redis")  # So the agent does not restart Redis.
+        try:
+            assert self.model.kill_process(unit, "redis", wire.SERVER)
+            yield
+        finally:
+            self.model.thaw(unit, "redis")
+
     def fail_over(self, outage_s: float = 0.0) -> None:
         """Kill the primary's pod, for at least ``outage_s`` and until another unit takes over."""
         former = self.primary()

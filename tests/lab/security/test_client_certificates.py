@@ -107,9 +107,8 @@ def test_mutual_tls_supports_failover_scaling_backups_and_standby(
     cluster.settle(3)
     assert replies(cluster) == {"closed"}
     old = cluster.primary()
-    cluster.model.freeze(old)
-    cluster.until(lambda: [old] * (cluster.recorded_primary() == old))
-    cluster.model.thaw(old)
+    with cluster.redis_down(old):
+        cluster.until(lambda: [old] * (cluster.recorded_primary() == old))
     cluster.until(lambda: cluster.health_problems(3) + cluster.not_served())
     cluster.ask(cluster.primary(), "redis", "SET order paid")
     cluster.until(lambda: [each for each in standby.service.ask("GET order") if each != "paid"])

@@ -56,9 +56,8 @@ def test_failover_backup_and_restore_work_under_network_policy(tmp_path: Path):
             enforce(cluster)
 
             old = cluster.primary()
-            cluster.model.freeze(old)
-            cluster.until(lambda: [old] * (cluster.recorded_primary() == old))
-            cluster.model.thaw(old)
+            with cluster.redis_down(old):
+                cluster.until(lambda: [old] * (cluster.recorded_primary() == old))
             cluster.until(lambda: cluster.health_problems(3) + cluster.not_served())
 
             # Make a replica the leader, so that the restore must cross the network to the primary.

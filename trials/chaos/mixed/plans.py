@@ -83,7 +83,7 @@ class Operation:
             any_loss=self._may_lose_all,
             last_write=crashes and not has_quorum,
             new_writes=((splits and is_exposed) or has_stale_replica) and not has_quorum,
-            new_writes_if_isolated=splits and not has_quorum,
+            new_writes_if_isolated=splits and self.has("cut") and not has_quorum,
             unconfirmed=crashes or isolates,
             split_brain=self.fewest_units < QUORUM_UNITS,
         )
