@@ -31,7 +31,8 @@ func BusyTimerMS(c *config.Cluster) int {
 //
 // A Sentinel starts with a long timer, because pods do not find each other at first. It keeps that until it hears the primary.
 func TimerMS(c *config.Cluster, s topology.Sentinel, isBusy func() bool) int {
-	switch busyMS := BusyTimerMS(c); {
+	busyMS := BusyTimerMS(c)
+	switch {
 	case s.SilentMS == 0:
 		return c.DownAfterMS
 	case s.SilentMS < c.DownAfterMS/8 || s.SilentMS > busyMS:
@@ -40,7 +41,7 @@ func TimerMS(c *config.Cluster, s topology.Sentinel, isBusy func() bool) int {
 	case s.DownAfterMS == busyMS:
 		return s.SilentMS + c.DownAfterMS // It has just died, been cut off or continued.
 	}
-	return s.DownAfterMS
+	return min(s.DownAfterMS, busyMS+c.DownAfterMS) // The limit falls when a third unit joins, or down-after is lowered.
 }
 
 type stallMemory struct {

@@ -22,6 +22,7 @@ func TestSentinelTimerFollowsTheStateOfThePrimary(t *testing.T) {
 		"it stays dead":                     {8000, 9000, false, 9000},
 		"it has not answered since a start": {3000, 10_000, false, 10_000},
 		"it is busy beyond the limit":       {19_000, 18_000, true, 18_000},
+		"a third unit has joined meanwhile": {60_000, int(forever.Milliseconds()), false, 20_000},
 	} {
 		cluster := &config.Cluster{MinReplicas: 1, DownAfterMS: 2000, Limits: config.DefaultLimits}
 		seen := topology.Sentinel{SilentMS: each.silentMS, DownAfterMS: each.timerMS}
