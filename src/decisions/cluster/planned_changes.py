@@ -149,8 +149,7 @@ def _asked(state: ClusterState) -> set[str]:
     if state.queried_all:
         return set(state.planned)
     is_running = state.pod.redis.running or state.pod.sentinel.running
-    others = {state.recorded_primary} if is_running else set()
-    return {state.host, *others.intersection(state.planned)}
+    return {state.host, *(h for h in state.planned if is_running and h == state.recorded_primary)}
 
 
 def _flagged_down(state: ClusterState) -> set[str]:
