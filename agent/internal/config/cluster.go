@@ -249,6 +249,9 @@ func (c *Cluster) Reload() *Cluster {
 	return c
 }
 
+// HasGuard reports whether the primary needs a replica to accept writes, as it does with three units or more.
+func (c *Cluster) HasGuard() bool { return c.MinReplicas > 0 }
+
 // Persists reports whether Redis keeps an AOF.
 func (c *Cluster) Persists() bool { return c.Persistence != NoPersistence }
 

@@ -152,6 +152,8 @@ const (
 	GenerationUserPrefix = ReplicationUser + "/"
 	// FencedUser is a nonexistent user. Setting it as masteruser stops a replica from replicating.
 	FencedUser = GenerationUserPrefix + "fenced"
+	// BlankUser is another, with which a unit without a record starts. It shows that also where the agents cannot reach each other.
+	BlankUser = GenerationUserPrefix + "new"
 )
 
 const (

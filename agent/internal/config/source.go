@@ -41,7 +41,7 @@ func (c *Cluster) IsStandbyIn(epoch StandbyEpoch) bool {
 // min-replicas-to-write value that blocks all writes. A writable epoch omits that setting, because the primary's agent decides
 // when to unblock writes.
 func (c *Cluster) StandbyEpochSettings(epoch StandbyEpoch) []any {
-	settings := []any{StandbyEpochSetting, int(epoch), "repl-timeout", c.ReplTimeoutIn(epoch)}
+	settings := []any{StandbyEpochSetting, int(epoch), ReplTimeoutSetting, c.ReplTimeoutIn(epoch)}
 	if epoch.IsReadOnly() {
 		return append(settings, GuardSetting, StartGuard)
 	}

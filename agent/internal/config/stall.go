@@ -2,6 +2,9 @@ package config
 
 import "time"
 
+// ReplTimeoutSetting is how long a replication link may be silent.
+const ReplTimeoutSetting = "repl-timeout"
+
 // linkMargin is how much longer than the stall limit a replication link lasts. The charm's redis.conf has the same.
 const linkMargin = 5 * time.Second
 

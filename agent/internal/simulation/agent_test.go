@@ -130,7 +130,7 @@ func (t *task) observeUpstream(primary *topology.Redis) control.Upstream {
 		return control.Upstream{}
 	}
 	upstream := t.at(primary.Host).redis
-	return control.Upstream{AcceptsReplicas: !t.hasQuorum || upstream != nil && (upstream.isOpen() || upstream.login == config.ReplicationUser)}
+	return control.Upstream{AcceptsReplicas: t.cluster.FailoverQuorum == "" || upstream != nil && (upstream.isOpen() || upstream.login == config.ReplicationUser)}
 }
 
 // observeQuorum waits for the election state for at most one step.

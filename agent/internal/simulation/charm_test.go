@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"slices"
+	"strconv"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/promotion"
@@ -17,7 +18,7 @@ func (u *unit) configure() { u.cluster = u.configFor(u.planned, u.leaving) }
 
 func (u *unit) configFor(planned, leaving []string) *config.Cluster {
 	c := &config.Cluster{
-		Host: u.host, Peers: planned, Leaving: leaving, MaxLag: maxLag,
+		Host: u.host, Peers: planned, Leaving: leaving, MaxLag: maxLag, FailoverQuorum: u.activation,
 		App: "u", Local: localHost, RedisPort: redisPort, SentinelPort: sentinelPort, User: charmUser, SystemUsers: []string{charmUser},
 		DownAfterMS: int(downAfter / ms), PauseMS: int(downAfter/ms) - 500, Limits: config.DefaultLimits,
 	}
@@ -27,10 +28,16 @@ func (u *unit) configFor(planned, leaving []string) *config.Cluster {
 	if u.isVolatile {
 		c.Persistence = config.NoPersistence
 	}
-	if u.hasQuorum {
-		c.FailoverQuorum = "on"
-	}
 	return c
+}
+
+// activate models decisions/cluster/failover_quorum.py.
+func (w *world) activate() {
+	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 {
+		w.activation = ""
+	} else if w.activation == "" {
+		w.activation = strconv.Itoa(w.newID())
+	}
 }
 
 func (u *unit) writeSentinelConf(primary *unit) {
@@ -43,7 +50,7 @@ func (u *unit) writeSentinelConf(primary *unit) {
 // plan changes the units. Each learns of that in a hook of its own.
 func (w *world) plan(planned, leaving []string) {
 	w.planned, w.leaving = planned, leaving
-	w.fewestUnits, w.mostUnits = min(w.fewestUnits, len(planned)), max(w.mostUnits, len(planned))
+	w.activate()
 	for _, u := range w.units {
 		u.after(w.upTo(2*second), u.configure)
 	}
@@ -67,12 +74,9 @@ func (w *world) scale(size int) {
 	}
 }
 
-// otherSize returns a size to scale to. The option failover-quorum needs three units.
+// otherSize returns a size to scale to.
 func (w *world) otherSize() int {
 	sizes := []int{1, 2, 3, 5}
-	if w.hasQuorum {
-		sizes = []int{3, 5}
-	}
 	return oneOf(w, slices.DeleteFunc(sizes, func(n int) bool { return n == len(w.planned) || max(n-len(w.planned), len(w.planned)-n) > 2 })...)
 }
 
@@ -146,6 +150,9 @@ func (w *world) revive(primary *unit) {
 		w.promote(primary, eligible, false)
 		return
 	}
+	if w.hasQuorum && !w.isVolatile && primary.id < len(w.planned) && !primary.hasReturnedEmpty() {
+		return // awaits_volume
+	}
 	// _promote_newest_data
 	isPending := func(u *unit) bool {
 		r := u.redis
@@ -210,11 +217,12 @@ func (w *world) hostsWhere(matches func(*unit) bool) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !matches(w.at(host)) })
 }
 
+func (u *unit) hasReturnedEmpty() bool { return u.sentinel != nil && u.volume.aof == nil }
+
 // lacksRoomToReplace models lacks_room_to_replace. It goes by what the agents publish.
 func (w *world) lacksRoomToReplace(primary *unit) bool {
-	hasReturnedEmpty := primary.sentinel != nil && primary.volume.aof == nil
 	hasRoom := func(u *unit) bool { return u.answers() && !u.redis.lacksVolume && !u.isFull() }
-	return !w.isVolatile && !hasReturnedEmpty && !slices.ContainsFunc(w.plannedUnits(), hasRoom)
+	return !w.isVolatile && !primary.hasReturnedEmpty() && !slices.ContainsFunc(w.plannedUnits(), hasRoom)
 }
 
 // removeUnits models leaving_steps: a unit that a running failover has promoted stays.

@@ -22,15 +22,13 @@ const (
 // ledger is what the clients and the checks have seen.
 type ledger struct {
 	writes      []*write // since the application last settled
-	confirmed   *write   // the latest write that a majority has confirmed, with failover-quorum
+	confirmed   *write   // the latest write that a majority has had, in a generation of failover-quorum
 	lastWriter  *unit
 	splitFor    time.Duration // how long two primaries have acknowledged writes since then
 	unsettledAt instant
 
-	fewestUnits, mostUnits int // since then
-	rivalEpoch             int // of two failovers, one of which has stalled after its promotion
-	hasLostVolume          bool
-	violation              string
+	hasLostVolume bool
+	violation     string
 }
 
 // history is what the checks have seen of one Redis process.
@@ -56,7 +54,7 @@ func (w *world) fail(format string, values ...any) {
 
 // runClients writes to every primary that any Sentinel has named, on either side of a partition.
 func (w *world) runClients() {
-	writers, isExcused := 0, false
+	writers := 0
 	for _, u := range w.units {
 		r := u.redis
 		if r == nil {
@@ -74,11 +72,9 @@ func (w *world) runClients() {
 		if r.wasAccepting && r.isRunning() {
 			r.acknowledge(r.riskOfWrite())
 			w.lastWriter, writers = u, writers+1
-			isHiddenInPair := r.data.atRisk == hidden && w.hiddenPrimary() == u && w.fewestUnits == 2 && r.guard == 0
-			isExcused = isExcused || r.data.atRisk == unguarded || isHiddenInPair
 		}
 	}
-	if writers > 1 && !isExcused && lasts(&w.splitFor, true) > maxSplit {
+	if writers > 1 && lasts(&w.splitFor, true) > maxSplit {
 		w.fail("two primaries acknowledge writes: for %s", w.splitFor)
 	}
 	if !w.isHealthy() {
@@ -176,14 +172,11 @@ func (w *world) hiddenPrimary() (named *unit) {
 	return named
 }
 
-// confirm is WAIT for the latest write.
+// confirm notes that a majority has the latest write, whether or not WAIT would show that yet.
 func (r *redis) confirm() {
-	copies := 1
-	for _, l := range r.links {
-		if l != nil && l.isOnline && l.acked == r.data {
-			copies++
-		}
-	}
+	copies := 1 + count(r.units, func(u *unit) bool {
+		return u.redis.isLinked() && u.redis.upstream.source == r && u.redis.upstream.user == r.lastUser && u.redis.data == r.data
+	})
 	if members := len(r.volume.record.Joined.Members); members > 0 && 2*copies > members && !r.confirmed.includes(r.data) {
 		r.checkConfirmedWrites()
 		r.confirmed = r.data
@@ -207,14 +200,8 @@ func (r *redis) checkPromotion(by *sentinel) {
 	}
 	for _, host := range r.permitted {
 		if other := r.at(host).redis; other != nil && r.data != nil && other.data != r.data && other.data.includes(r.data) {
-			// After a full sync from a later primary, no offset shows the writes that its failover has left behind.
-			if other.stream.Covers(r.stream) || !other.data.wasLeftAfter(r.data) {
-				r.fail("the charm promotes a unit although another has more writes: %s, and not %s", r.unit, other.unit)
-			}
+			r.fail("the charm promotes a unit although another has more writes: %s, and not %s", r.unit, other.unit)
 		}
-	}
-	if old := by.primary; old.redis != nil && !by.isForced && max(r.cutUntil[by.id][old.id], r.cutUntil[old.id][by.id]) > old.redis.deposedAt {
-		old.redis.deposedAt = r.now // The script of that Sentinel could not fence it.
 	}
 	r.permitted = nil
 	r.becomePrimary(by)
@@ -248,8 +235,8 @@ func (w *world) isHealthy() bool {
 		if u.id >= len(w.planned) {
 			return u.isUp
 		}
-		return r == nil || s == nil || w.hasQuorum && u.volume.record.IsBlank() || u.agent.process.IsStopping || u != primary && !r.follows(primary) ||
-			r.guard != u.cluster.MinReplicas || r.priority != config.Eligible || r.isPaused() || r.maxLag != maxLag || r.isLocked() ||
+		return r == nil || s == nil || w.activation != "" && u.volume.record.IsBlank() || u.agent.process.IsStopping || u != primary && !r.follows(primary) ||
+			r.guard != u.cluster.MinReplicas || (r.priority == config.Eligible) != (u == primary || u.cluster.HasGuard()) || r.isPaused() || r.maxLag != maxLag || r.isLocked() ||
 			s.primary != primary || s.stage != idle || s.isInTilt() || s.count(func(*peer) bool { return true }) != len(w.planned)
 	})
 }

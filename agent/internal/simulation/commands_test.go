@@ -120,7 +120,7 @@ func (r *redis) set(name string, value any) {
 		} else if *setting != value {
 			r.note(name, value, "from", r.running.unit)
 			if *setting = value.(int); name == config.PrioritySetting && value == config.Eligible {
-				r.isAppointed = r.isAppointed || r.running == r.hook
+				r.isAppointed = r.isAppointed || r.running == r.hook || r.running.unit == r.primary && r.primary.volume.aof == nil && r.primary.redis == nil
 				r.checkEligibility(r.running.unit)
 			}
 		}

@@ -73,7 +73,7 @@ func TestScriptsOfVoters(t *testing.T) {
 			closePorts(b)
 			b.volume.aof = nil
 			b.restartRedis()
-			w.require(b.volume.record.IsBlank() && b.redis.login == config.FencedUser, "it has no record and no login")
+			w.require(b.volume.record.IsBlank() && b.redis.login == config.BlankUser, "it has no record and no login")
 		}},
 		{"a primary that cannot write removes its record", withQuorum, func(w *world, a, b, c *unit) {
 			a.volume.fullUntil = w.lasting(5 * second)
@@ -130,7 +130,7 @@ func TestScriptsOfElections(t *testing.T) {
 		{"a primary without a record yields", withQuorum, func(w *world, a, b, c *unit) {
 			a.restartWithoutRecord()
 			w.untilEvent("quorum: a Sentinel was asked to promote another unit in place of this one")
-			w.require(a.redis.login == config.FencedUser, "it has not replicated unchecked")
+			w.require(a.redis.login == config.BlankUser, "it has not replicated unchecked")
 			w.settle(30*second, step)
 		}},
 		{"it does not yield while its role is disputed", withQuorum, func(w *world, a, b, c *unit) {
@@ -142,8 +142,19 @@ func TestScriptsOfElections(t *testing.T) {
 		{"it does not replicate unchecked while the others are silent", withQuorum, func(w *world, a, b, c *unit) {
 			closePorts(b, c)
 			a.restartWithoutRecord()
-			w.runFor(3 * second)
-			w.require(a.redis.login == config.FencedUser, "it has no login")
+			w.runFor(15 * second)
+			w.require(a.redis.login == config.BlankUser && !a.redis.acceptsWrites(), "it has no login, and refuses writes")
+		}},
+		{"a primary restarts behind a NetworkPolicy that has prevented the first generation", withQuorum, func(w *world, a, b, c *unit) {
+			w.arePortsClosed = true
+			for _, u := range w.plannedUnits() {
+				u.volume.record = quorum.Record{}
+				u.replacePod(0)
+			}
+			w.until(func() bool {
+				return a.redis != nil && a.redis.acceptsWrites() && b.redis.follows(a) && c.redis.follows(a)
+			})
+			w.require(a.volume.record.IsBlank(), "it replicates without a generation")
 		}},
 		{"the first generation waits for every unit", withQuorum, func(w *world, a, b, c *unit) {
 			c.killPod()

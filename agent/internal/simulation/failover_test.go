@@ -30,7 +30,6 @@ type failover struct {
 	epoch            int
 	isForced         bool
 	chosen           *unit
-	chosenAt         instant
 	chosenBy         *redis // the process whose INFO led to the choice
 }
 
@@ -72,9 +71,6 @@ func (s *sentinel) runFailover() {
 	case s.stage == reconfiguring:
 		s.reconfigure()
 	case s.stage == awaitingPromotion && s.servers[s.chosen.id].isPrimary:
-		if slices.ContainsFunc(s.units, s.isStalledRival) {
-			s.rivalEpoch = s.epoch
-		}
 		s.named, s.configEpoch, s.helloAt = s.chosen, s.epoch, s.now+step
 		s.enter(reconfiguring)
 		s.onSwitch(s.primary, s.chosen)
@@ -86,7 +82,7 @@ func (s *sentinel) runFailover() {
 		if s.chosen = s.bestReplica(); s.chosen == nil {
 			s.abort()
 		} else {
-			s.chosenBy, s.chosenAt = s.servers[s.chosen.id].process, s.now
+			s.chosenBy = s.servers[s.chosen.id].process
 		}
 	case s.stage == promoting && s.servers[s.chosen.id].isConnected:
 		s.enter(awaitingPromotion)

@@ -34,7 +34,8 @@ var (
 			u.redis.stalledUntil = u.lasting(d * oneOf[time.Duration](u.world, 1, 3))
 		}},
 		{"pod freezes", 0, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d * 7 / 5) }},
-		{"pod freezes beyond the limit", step, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(stallLimit + d) }},
+		// The write that it had not sent, and the one that has queued up.
+		{"pod freezes beyond the limit", 2 * step, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(stallLimit + d) }},
 		{"volume fails", step, func(u *unit, d time.Duration) {
 			u.volume.fullUntil = u.lasting(d)
 			u.redis.log()

@@ -37,7 +37,8 @@ func TestScriptsOfRacesWithAHandover(t *testing.T) {
 		}},
 		{"the role is not handed back while a Sentinel still ends the last failover", two, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
-			w.untilStage(reconfiguring).sentinel.tiltUntil = w.lasting(15 * second)
+			leader := w.untilStage(reconfiguring).sentinel
+			leader.stageAt = w.lasting(15 * second) // As while it waits for a replica.
 			w.runFor(10 * second)
 			b.handOver(b, a.host)
 			w.settle(30*second, 0)

@@ -111,26 +111,18 @@ func TestScriptsOfTheHold(t *testing.T) {
 			w.untilEvent("Sentinel promotes")
 			w.settle(30*second, 0)
 		}},
-		{"a stalled Sentinel promotes a target that has restarted empty", setup{size: 3, isVolatile: true, copyTime: slowCopy}, func(w *world, a, b, c *unit) {
+		{"a stalled Sentinel gives up a target that has restarted", slowThree, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
 			w.untilStage(promoting).stallSentinel(15 * second)
 			b.killRedis()
-			w.untilEvent("Sentinel promotes")
-			w.settle(30*second, 0)
+			w.settle(40*second, 0)
+			w.require(w.hasSeen("the stalled Sentinel is restarted") && !w.hasSeen("Sentinel promotes"), "it promotes nobody")
 		}},
-		{"a stalled Sentinel promotes a target that has only an empty AOF", setup{size: 3, copyTime: slowCopy}, func(w *world, a, b, c *unit) {
-			a.handOver(a, b.host)
-			w.untilStage(promoting).stallSentinel(15 * second)
-			b.replacePod(0)
-			b.volume = volume{}
-			w.until(func() bool { return b.redis != nil })
-			b.agent.isSuspended = true // So Sentinel sees the promotion first.
-			w.untilStage(reconfiguring)
-			b.agent.isSuspended = false
+		{"Sentinel promotes a replica that has restarted empty", setup{size: 3, isVolatile: true, copyTime: slowCopy}, func(w *world, a, b, c *unit) {
+			b.restartRedis()
+			b.redis.promote() // By the INFO of its former process.
 			w.until(func() bool { return b.redis == nil })
-			w.require(b.volume.isBlank, "it has the file")
-			w.until(func() bool { return w.agreedPrimary() == b })
-			w.settle(120*second, 0)
+			w.settle(30*second, 0)
 		}},
 		{"the target is cut off before its first write", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)

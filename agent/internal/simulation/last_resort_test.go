@@ -42,7 +42,6 @@ func (w *world) replicas() []*unit {
 }
 
 // loseNode runs until the node of this primary is back. A promotion by the charm may lose writes only if it has restored writing.
-// With failover-quorum it often does neither: the promoted replica waits for evidence, and overwrites nothing.
 func (u *unit) loseNode() (maxLoss time.Duration) {
 	u.note("FAULT: the node is lost")
 	u.lostUntil = u.now + nodeOutage + 4*u.copyTime
@@ -93,12 +92,12 @@ func TestScriptsOfTheLastResort(t *testing.T) {
 			promotes(w, a, c)
 			w.require(w.hasSeen("promotion: the age of a broken link is reset, since Sentinel would accept only older data"), "Sentinel would have refused it")
 		}},
-		{"a replica that cannot win its election overwrites nothing", withQuorum, func(w *world, a, b, c *unit) {
+		{"by default, restarted replicas wait for the primary", withQuorum, func(w *world, a, b, c *unit) {
 			b.replacePod(2 * second)
 			w.runFor(second)
 			c.replacePod(0)
 			a.loseNode()
-			w.require(w.agreedPrimary() != a && w.lastWriter == a, "it is promoted, and refuses writes")
+			w.require(w.agreedPrimary() == a, "no replica is promoted")
 			a.startPod()
 			w.settle(60*second, 0)
 		}},

@@ -16,7 +16,6 @@ const (
 	notYetFenced rule = "Sentinel replaces the primary before its write guard is raised"
 	outlasted    rule = "the primary's whole pod continues after a freeze beyond the limit"
 	hidden       rule = "the Sentinel of a failover has not told the others"
-	unguarded    rule = "a partitioned primary is made the only unit"
 )
 
 // These depend on the unit that becomes the primary without the write.
@@ -24,7 +23,6 @@ const (
 	unreplicated rule = "the primary fails before it has sent its last write"
 	staleReplica rule = "an eligible replica has missed writes"
 	restarted    rule = "a replica restarts just before its promotion"
-	lateChoice   rule = "a stalled Sentinel promotes a replica that has restarted since its choice"
 	rival        rule = "two Sentinels fail over at the same time"
 	noneEligible rule = "no replica is eligible, and the primary stays away"
 	noCopy       rule = "all units have stopped, without persistence"
@@ -34,7 +32,6 @@ const (
 	untilFenced   = 1600 * ms  // from the start of a partition, if the primary's Sentinel sees it
 	untilGuarded  = 4 * second // otherwise
 	untilScripted = 1500 * ms  // from the election of a Sentinel, until its script has fenced the primary
-	untilRefenced = 1500 * ms  // from lowering the fence, if a stalled Sentinel is back and still fails over
 	stallLimit    = 15 * second
 )
 
@@ -45,19 +42,10 @@ type write struct {
 	at       instant
 	by       *redis
 	atRisk   rule
-	wasLeft  bool // a unit has been promoted without it
 }
 
 func (data *write) includes(other *write) bool {
 	for data != nil && data.number > other.number {
-		data = data.previous
-	}
-	return data == other
-}
-
-// wasLeftAfter reports whether promotions have left behind all writes of this dataset after another, which it includes.
-func (data *write) wasLeftAfter(other *write) bool {
-	for data != other && data.wasLeft {
 		data = data.previous
 	}
 	return data == other
@@ -84,17 +72,13 @@ func (r *redis) riskOfWrite() rule {
 		limit = untilFenced
 	}
 	switch {
-	case r.wasCutOffAfter(r.replicatedAt-r.cluster.Limits.ReplyTimeout) && r.hasThirdUnit() && r.cluster.IsSingleUnit():
-		return unguarded // Its agent may lift the fence just after the partition, by requests that it sent before.
-	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), slices.ContainsFunc(r.units, r.isExposedBy):
+	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), !r.wasHeld && slices.ContainsFunc(r.units, (*unit).hidesPromotion):
 		return hidden
-	case !r.wasHeld && (r.areRivalsTied() || slices.ContainsFunc(r.units, r.isBypassedBy)):
-		return rival
 	case r.isTarget && r.guard == 0 && r.since(r.promotedAt) <= 5*second:
 		return noReplicaYet
 	case r.since(r.deposedAt) <= untilScripted:
 		return notYetFenced
-	case r.isCutOff() && (r.cluster.MinReplicas > 0 || r.hasThirdUnit()) && cutOffFor <= limit:
+	case r.isCutOff() && (r.cluster.HasGuard() || r.guard > 0) && cutOffFor <= limit:
 		return isolated
 	}
 	return ""
@@ -112,72 +96,27 @@ func (r *redis) riskOfQueuedWrite() rule {
 	return r.lastWrite.atRisk
 }
 
-// hidesPromotion reports whether the Sentinel of a failover has stalled between its promotion and the next INFO. In a handover
-// the agents learn of it from the target, unless that has frozen too.
+// hidesPromotion reports whether the Sentinel of an unplanned failover has stalled between its promotion and the next INFO.
 func (u *unit) hidesPromotion() bool {
 	s := u.sentinel
-	return s != nil && s.stage == awaitingPromotion && s.chosen.redis.isPrimary() && (!s.isRunning() || s.isInTilt()) &&
-		(!s.isForced || s.chosen == u && u.frozenUntil > 0 && u.since(u.frozenUntil) <= untilScripted)
-}
-
-// isExposedBy reports whether a unit hides a promotion that may cost this primary its writes. For the target of a handover, only a
-// later failover may.
-func (r *redis) isExposedBy(u *unit) bool {
-	return u.hidesPromotion() && (!r.wasHeld || u.sentinel.primary == r.unit)
-}
-
-// isBypassedBy reports whether a Sentinel that names a rival with the same epoch awaits a promotion, which fences that rival.
-func (r *redis) isBypassedBy(u *unit) bool {
-	s := u.sentinel
-	return s != nil && s.stage == awaitingPromotion && s.primary != r.unit && s.chosen != r.unit &&
-		r.volume.sentinel.named == r.unit && r.volume.sentinel.configEpoch == s.configEpoch
-}
-
-// isStalledRival reports whether another Sentinel has promoted another replica with the same epoch, and has stalled before the end of
-// that failover. It will repoint this Sentinel's choice, since neither adopts the other's configuration [hello] [tilt].
-func (s *sentinel) isStalledRival(u *unit) bool {
-	other := u.sentinel
-	return other != nil && other.stage == reconfiguring && other.epoch == s.epoch && other.chosen != s.chosen &&
-		(!other.isRunning() || other.isInTilt())
-}
-
-// areRivalsTied reports whether the Sentinels of running pods still name both replicas of such failovers.
-func (w *world) areRivalsTied() bool {
-	var named *unit
-	for _, u := range w.units {
-		if conf := &u.volume.sentinel; u.isUp && w.rivalEpoch > 0 && conf.configEpoch == w.rivalEpoch {
-			if named != nil && named != conf.named {
-				return true
-			}
-			named = conf.named
-		}
-	}
-	return false
+	return s != nil && s.stage == awaitingPromotion && s.chosen.redis.isPrimary() && (!s.isRunning() || s.isInTilt()) && !s.isForced
 }
 
 // isCutOff reports whether a partition has kept this primary from enough replicas since its last fully replicated write.
-func (r *redis) isCutOff() bool { return r.wasCutOffAfter(r.replicatedAt) }
-
-func (r *redis) wasCutOffAfter(then instant) bool {
+func (r *redis) isCutOff() bool {
 	return r.replicatedAt < r.now && slices.ContainsFunc(r.units, func(other *unit) bool {
-		return max(r.cutUntil[r.id][other.id], r.cutUntil[other.id][r.id]) > then
+		return max(r.cutUntil[r.id][other.id], r.cutUntil[other.id][r.id]) > r.replicatedAt
 	})
 }
-
-// hasThirdUnit reports whether the application has gone from two units to three, or back, since it last settled.
-func (w *world) hasThirdUnit() bool { return w.fewestUnits <= 2 && w.mostUnits >= 3 }
 
 // becomePrimary notes the rules for the writes that this Redis lacks.
 func (r *redis) becomePrimary(by *sentinel) {
 	isDown := !by.isForced || by.seesPrimaryDown() || !by.primary.redis.isRunning()
 	for _, each := range r.missingFrom(r.data) {
 		source := each.by
-		each.wasLeft = true
 		hasFailed := isDown || source.unit.redis != source || source.isFull()
 		switch {
 		case each.atRisk != "":
-		case r != by.chosenBy && source.unit == by.primary && by.chosenAt < min(each.at, by.upSince):
-			each.atRisk = lateChoice
 		case r != by.chosenBy:
 			each.atRisk = restarted
 		case r.isAppointed:
@@ -187,8 +126,6 @@ func (r *redis) becomePrimary(by *sentinel) {
 		case !hasFailed:
 		case each == source.lastWrite:
 			each.atRisk = unreplicated
-		case r.isPrimary() && !r.hasClients && !r.wasHeld && 0 < r.promotedAt && r.promotedAt <= each.at:
-			each.atRisk = hidden // No Sentinel has named it since an earlier promotion, which is now repeated.
 		case r.wasEligibleAt(each.at), r.wasCutOffAsPrimary(each, by):
 			each.atRisk = staleReplica
 		}
@@ -232,17 +169,13 @@ func (w *world) checkLosses(data *write, limit time.Duration) {
 			each.by.note("LOSS: " + string(each.atRisk))
 		}
 	}
-	isLate := func(each *write) bool { return each.atRisk == lateChoice }
-	if late := time.Duration(count(lost, isLate)) * step; late > untilRefenced {
-		w.fail("a stalled Sentinel costs too many writes: %s of them, and %s are allowed", late, untilRefenced)
-	}
 	isCounted := func(each *write) bool {
-		return each.atRisk != noCopy && !isLate(each) && (each.atRisk != noReplicaYet || len(w.planned) > 2)
+		return each.atRisk != noCopy && (each.atRisk != noReplicaYet || len(w.planned) > 2)
 	}
 	if counted := time.Duration(count(lost, isCounted)) * step; counted > limit {
 		w.fail("too many acknowledged writes are lost: %s of them, and %s are allowed", counted, limit)
 	}
-	w.writes, w.fewestUnits, w.mostUnits = nil, len(w.planned), len(w.planned)
+	w.writes = nil
 }
 
 func count[T any](all []T, matches func(T) bool) (n int) {

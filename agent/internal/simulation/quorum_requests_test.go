@@ -78,7 +78,7 @@ func TestScriptsOfLateTasks(t *testing.T) {
 			a.agent.isSuspended = true // So it admits no unit.
 			b.restartWithoutRecord()
 			w.runFor(second)
-			w.require(b.redis.login == config.FencedUser, "it has no login")
+			w.require(b.redis.login == config.BlankUser, "it has no login")
 		}},
 	})
 }

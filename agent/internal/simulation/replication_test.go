@@ -21,7 +21,6 @@ type link struct {
 	copiedAt            instant // the end of the full sync
 	streamsAt           instant // the first REPLCONF ACK after it [first-ack]
 	ackedAt, receivedAt instant
-	acked               *write
 	retransmitAt        instant
 }
 
@@ -83,6 +82,9 @@ func (r *redis) replicate() {
 		r.reconnect()
 	case l.source.isRunning():
 		r.receive(l)
+	case r.isStreaming() && !r.isPaused() && r.now >= l.source.frozenUntil:
+		// Redis writes to its replicas together with its replies, and so before a slow command.
+		r.data, r.stream.Offset = l.source.data, l.source.stream.Offset
 	}
 }
 
@@ -130,6 +132,6 @@ func (r *redis) receive(l *link) {
 		r.data, r.stream.Offset, r.heardAt, r.hasSynced = l.source.data, l.source.stream.Offset, r.now, true
 	}
 	if r.sendsTo(r.primary) {
-		l.ackedAt, l.acked = r.now, r.data
+		l.ackedAt = r.now
 	}
 }

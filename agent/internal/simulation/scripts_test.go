@@ -129,7 +129,7 @@ func TestScriptsOfRareRules(t *testing.T) {
 		{"a single unit without persistence restarts before its hook knows a second", setup{size: 1, isVolatile: true}, func(w *world, a, b, c *unit) {
 			w.planned = hosts[:2]
 			b.startPod()
-			w.until(func() bool { return b.redis.isEligible() && a.sentinel.knowsRedis[b.id] })
+			w.until(func() bool { return b.redis.isStreaming() && a.sentinel.knowsRedis[b.id] })
 			b.isolate(4 * second)
 			a.killRedis()
 			a.after(8*second, a.configure)
@@ -152,6 +152,33 @@ func TestScriptsOfRareRules(t *testing.T) {
 			c.sentinel.tiltUntil, c.sentinel.servers[b.id].offset = w.lasting(tiltPeriod), b.redis.stream.Offset
 			w.require(w.runUntil(downAfter, b.redis.isPrimary), "the failover is not delayed")
 			w.settle(30*second, step)
+		}},
+		{"the target of a handover freezes with the Sentinel that has just promoted it", three, func(w *world, a, b, c *unit) {
+			c.stallSentinel(4 * second)
+			a.handOver(a, b.host)
+			w.until(b.redis.isPrimary)
+			w.require(w.failoverLeader() == b, "no other replica can run the failover")
+			b.frozenUntil = w.lasting(15 * second)
+			w.settle(reviveAfter+30*second, 0)
+		}},
+		{"a Sentinel continues after a freeze, when another has replaced the primary in the same epoch", three, func(w *world, a, b, c *unit) {
+			w.loseRelayedHellos()
+			a.replacePod(0)
+			b.sentinel.servers[c.id].priority = config.NotEligible
+			w.require(b.sentinel.force(), "the first failover begins")
+			w.untilStage(reconfiguring)
+			b.frozenUntil = w.lasting(6 * second)
+			w.settle(reviveAfter+30*second, anyLoss)
+		}},
+		{"a Sentinel forgets its promotion in a crash, and the old primary then loses its volume", two, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.until(b.redis.isPrimary)
+			w.failoverLeader().startSentinel()
+			w.until(a.redis.acceptsWrites)
+			w.require(!b.redis.isPrimary(), "the old primary resumes only once the other follows it")
+			a.replacePod(0)
+			a.volume = volume{}
+			w.settle(reviveAfter+30*second, anyLoss)
 		}},
 		{"the isolated target of a handover stops accepting writes", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
@@ -215,33 +242,6 @@ func TestScriptsOfLosses(t *testing.T) {
 			b.replacePod(0)
 			b.volume = volume{}
 			w.settleWithLoss(noReplicaYet)
-		}},
-		{"the target of a handover freezes with the Sentinel that has just promoted it", three, func(w *world, a, b, c *unit) {
-			c.stallSentinel(4 * second)
-			a.handOver(a, b.host)
-			w.until(b.redis.isPrimary)
-			w.require(w.failoverLeader() == b, "no other replica can run the failover")
-			b.frozenUntil = w.lasting(15 * second)
-			w.settleWithLoss(hidden)
-		}},
-		{"a Sentinel finishes its failover after a freeze, although another has replaced the primary", three, func(w *world, a, b, c *unit) {
-			w.loseRelayedHellos()
-			a.replacePod(0)
-			b.sentinel.servers[c.id].priority = config.NotEligible
-			w.require(b.sentinel.force(), "the first failover begins")
-			w.untilStage(reconfiguring)
-			b.frozenUntil = w.lasting(6 * second)
-			w.settleWithLoss(rival)
-		}},
-		{"a Sentinel forgets its promotion in a crash, and the old primary then loses its volume", two, func(w *world, a, b, c *unit) {
-			w.require(a.sentinel.force(), "the failover begins")
-			w.until(b.redis.isPrimary)
-			a.startSentinel()
-			w.until(a.redis.acceptsWrites)
-			w.runFor(500 * ms)
-			a.replacePod(0)
-			a.volume = volume{}
-			w.settleWithLoss(hidden)
 		}},
 		{"a partitioned former primary is promoted", three, func(w *world, a, b, c *unit) {
 			a.isolate(30 * second)

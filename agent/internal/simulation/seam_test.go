@@ -55,14 +55,20 @@ func (t *task) fork(run func()) *task { return t.spawnWhile(t.isAlive, func(*tas
 
 type pod struct{ *world }
 
-func (p pod) LoadRecord(string) (quorum.Record, error) { return p.running.volume.record, nil }
-func (p pod) Announce(found *quorum.Status)            { p.running.agent.status = found }
+func (p pod) LoadRecord(activation string) (quorum.Record, error) {
+	if v := &p.running.volume; v.activation != activation {
+		v.record = quorum.Record{}
+	}
+	return p.running.volume.record, nil
+}
 
-func (p pod) StoreRecord(_ string, record quorum.Record) error {
+func (p pod) Announce(found *quorum.Status) { p.running.agent.status = found }
+
+func (p pod) StoreRecord(activation string, record quorum.Record) error {
 	if p.running.isFull() {
 		return syscall.ENOSPC
 	}
-	p.running.volume.record = record
+	p.running.volume.record, p.running.volume.activation = record, activation
 	return nil
 }
 
@@ -72,7 +78,9 @@ func (p pod) RemoveRecord() error {
 }
 
 func (p pod) Listen(_ context.Context, _ *config.Cluster, handle quorum.Handler) (io.Closer, error) {
-	p.running.agent.handle = handle
+	if !p.arePortsClosed {
+		p.running.agent.handle = handle
+	}
 	return p.running.agent, nil
 }
 

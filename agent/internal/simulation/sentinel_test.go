@@ -91,6 +91,13 @@ func (u *unit) startSentinel() {
 			t.sleep(timer.Adjust(context.Background(), u.cluster))
 		}
 	})
+	u.spawnWhile(func() bool { return u.sentinel == s }, func(t *task) {
+		for s.stage == idle || !supervisor.HasStalledInFailover(context.Background(), u.cluster) {
+			t.sleep(supervisor.MonitoringCheckInterval)
+		}
+		u.note("the stalled Sentinel is restarted")
+		u.startSentinel()
+	})
 }
 
 // monitor switches to a primary, and forgets all that INFO has told.

@@ -98,8 +98,12 @@ func fullVolumes(w *world) {
 			primary.note("FAULT: Redis exits at a failed write") // as with persistence=durable
 			primary.agent.hasFailedToWrite = true
 			primary.killRedis()
-			if !w.runUntil(resumeLimit, func() bool { return w.lastWriter != primary }) {
-				w.fail("a primary that cannot write is not replaced: within %s", resumeLimit)
+			limit := resumeLimit
+			if len(w.planned) == 2 {
+				limit += 3 * w.copyTime // It loads its file, and hands over once the replica has synced and stored that.
+			}
+			if !w.runUntil(limit, func() bool { return w.lastWriter != primary || primary.redis.acceptsWrites() }) {
+				w.fail("a primary that cannot write is not replaced: within %s", limit)
 			}
 			w.settle(30*second, step)
 			return

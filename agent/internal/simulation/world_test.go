@@ -29,7 +29,7 @@ var hosts = []string{"u-0" + domain, "u-1" + domain, "u-2" + domain, "u-3" + dom
 // setup is the application at the start of a history.
 type setup struct {
 	size       int
-	hasQuorum  bool          // the option failover-quorum
+	hasQuorum  bool          // the option failover-quorum, which is on by default
 	isNew      bool          // that option has just been turned on
 	isVolatile bool          // persistence=none
 	copyTime   time.Duration // of loading, a full sync or an AOF rewrite
@@ -55,6 +55,8 @@ type world struct {
 	permitted   []string // by that hook, until the next promotion
 
 	planned, leaving []string
+	activation       string // of failover-quorum, in the peer relation
+	arePortsClosed   bool   // those of the agents
 	cutUntil         [maxUnits][maxUnits]instant
 	flakyUntil       instant // until then, agents are slow and lose replies
 	expiresUntil     instant // until then, keys expire
@@ -93,6 +95,7 @@ type volume struct {
 	syncCopy   *write  // the data of the last full sync
 	isOutdated bool    // the AOF is deleted, and neither a start nor a complete new one has followed
 	record     quorum.Record
+	activation string // of the record
 	sentinel   sentinelConf
 	fullUntil  instant // until then, writes fail
 	lowUntil   instant // until then, the free space is too little
@@ -110,7 +113,7 @@ func newWorld(seed int) *world {
 
 func (w *world) randomSetup() setup {
 	s := setup{size: oneOf(w, 1, 2, 2, 3, 3, 3, 3, 3, 5, 5), isVolatile: w.chance(15), copyTime: oneOf(w, 100*ms, 400*ms, 3*second)}
-	s.hasQuorum, s.isNew = s.size >= 3 && !s.isVolatile && w.chance(50), w.chance(20)
+	s.hasQuorum, s.isNew = w.chance(70), w.chance(20)
 	if w.chance(5) {
 		s.copyTime = slowCopy
 	}
@@ -120,13 +123,15 @@ func (w *world) randomSetup() setup {
 // play starts an application whose last primary was the first unit, and runs a story once it has settled.
 func (w *world) play(s setup, story func(*world)) {
 	w.setup, w.planned, w.copyTime = s, hosts[:s.size], 100*ms
+	w.activate()
 	w.confirmed, w.lastWriter, w.service.next = &write{}, w.units[0], w.units[0]
 	w.units[0].mayStartEmpty = w.isVolatile
 	for _, u := range w.plannedUnits() {
 		if !w.isVolatile {
 			u.volume.aof, u.volume.writtenAt = w.confirmed, w.now
 		}
-		if w.hasQuorum && !w.isNew {
+		if w.activation != "" && !w.isNew {
+			u.volume.activation = w.activation
 			u.volume.record.Joined = quorum.Generation{Number: 1, Primary: hosts[0], Members: w.planned}
 		}
 		u.startPod()

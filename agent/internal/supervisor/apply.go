@@ -48,7 +48,7 @@ func (p *Applier) ApplyAll(ctx context.Context, s *control.Snapshot, actions []c
 			poll.Go(func() { p.record(a, handover.Execute(ctx, s.Cluster, s.Cluster.Host)) })
 		case control.CreateReserve, control.ReleaseReserve, control.RemoveSnapshot:
 			p.Pod.ChangeSpace(a)
-		case control.WithdrawReplica, control.SendEpoch:
+		case control.WithdrawReplica, control.OfferReplica, control.SendEpoch:
 			poll.Go(func() { p.record(a, send(ctx, s.Cluster, node.RedisAt(s.Cluster, a.Host), nil, a)) })
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
 			p.Voter.Start(ctx, s.Cluster, a, func(err error) { p.record(a, err) })
@@ -89,6 +89,8 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 		return to.SetPriority(ctx, a.Value)
 	case control.WithdrawReplica:
 		return to.SetPriority(ctx, config.NotEligible)
+	case control.OfferReplica:
+		return to.SetPriority(ctx, config.Eligible)
 	case control.SetEpoch, control.SendEpoch:
 		return to.RaiseStandbyEpoch(ctx, config.StandbyEpoch(a.Value))
 	case control.ResumePings:

@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -16,20 +17,25 @@ import (
 // detects no failure. A restart clears those timers. So would SENTINEL RESET, but that also forgets the replicas, which a dead
 // primary cannot name again.
 const (
-	monitoringCheckInterval = 2 * time.Second
+	// MonitoringCheckInterval is less than half of the TILT period.
+	MonitoringCheckInterval = 2 * time.Second
 	// pingToleranceMS is how late a PING may be. After any step of the clock, TILT mode keeps Sentinel passive that long anyway.
 	pingToleranceMS = 5000
 )
 
-// watchMonitoring returns a channel that gets an error once the local Sentinel has stopped monitoring a node.
+// watchMonitoring returns a channel that gets an error once the local Sentinel must be restarted.
 func watchMonitoring(ctx context.Context, c *config.Cluster, sentinel *process) <-chan error {
 	stopped := make(chan error, 1)
 	go func() {
 		// After a stall or a step forwards, PINGs are overdue until Sentinel's next timer. So two checks must agree.
 		wasUnmonitored := false
 		for sentinel.isRunning() {
-			time.Sleep(poll.Aligned(monitoringCheckInterval))
+			time.Sleep(poll.Aligned(MonitoringCheckInterval))
 			c = c.Reload()
+			if HasStalledInFailover(ctx, c) {
+				stopped <- errors.New("Sentinel is restarted: it has stalled in a failover, and would finish that too late")
+				return
+			}
 			nodes, _ := node.LocalSentinel(c).KnownNodes(ctx) // The control loop logs an unreachable Sentinel.
 			i := slices.IndexFunc(nodes, isUnmonitored)
 			if i >= 0 && wasUnmonitored {
@@ -47,4 +53,12 @@ func watchMonitoring(ctx context.Context, c *config.Cluster, sentinel *process) 
 // happens if the clock is set back between a PING and its reply.
 func isUnmonitored(n topology.KnownNode) bool {
 	return n.ReplyAgeMS < -pingToleranceMS || n.IsUp() && n.SilentMS == 0 && n.ReplyAgeMS > pingToleranceMS
+}
+
+// HasStalledInFailover reports whether the local Sentinel has chosen a replica, and has stalled since. After its TILT period it
+// would promote that replica or repoint the others, whatever has happened meanwhile.
+func HasStalledInFailover(ctx context.Context, c *config.Cluster) bool {
+	state, _ := node.LocalSentinel(c).Observe(ctx) // The control loop logs an unreachable Sentinel.
+	_, hasChosen := state.Chosen()
+	return state.IsInTilt && state.IsFailingOver() && hasChosen
 }

@@ -76,6 +76,7 @@ const (
 	RequestFailover Kind = "request a failover"         // from the Sentinels of Hosts, until one accepts
 	HandOver        Kind = "hand over to a replica"     // package handover; it puts the fence back as it was
 	WithdrawReplica Kind = "make a replica ineligible"  // Host
+	OfferReplica    Kind = "make a replica eligible"    // Host
 	SendEpoch       Kind = "send the term to a replica" // Value to Host
 	Bootstrap       Kind = "start the first generation" // these four are tasks of package quorum
 	Campaign        Kind = "win the election"

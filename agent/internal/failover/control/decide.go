@@ -12,7 +12,7 @@
 //	volume.go    what a full or failing volume changes in these
 //	history.go   how a volume that its AOF has filled recovers
 //
-// election.go, standby.go, restore.go, external.go, durable.go, third_unit.go and maxmemory.go add the rules of one feature each.
+// election.go, standby.go, restore.go, external.go, yield.go, pair.go and maxmemory.go add the rules of one feature each.
 //
 // Planned changes are sequences outside this package: a switchover (package handover), a stopping pod (package shutdown),
 // and a primary that yields after a lost election (quorum/wait.go). They hold the handover lock. Meanwhile these rules make no
@@ -46,7 +46,6 @@ func Decide(s *Snapshot, m Memory, now time.Time) Decision {
 	t := tick{s, Decision{Memory: m, Pause: cmp.Or(s.Cluster.Limits.CheckInterval, waiting)}, now}
 	t.Memory.StandbyEpoch = max(m.StandbyEpoch, s.Cluster.StandbyEpoch, s.Volume.StandbyEpoch)
 	t.watchVolume()
-	t.withdrawUnawareReplica()
 	switch {
 	case s.Process.Started.IsZero():
 		t.start()
@@ -113,6 +112,7 @@ func (t *tick) remember() {
 		m.Reasons = 0
 		m.primary = primaryMemory{predecessor: r.PrimaryHost, replicatedAt: t.now}
 		m.replica.wasPrimary = m.replica.wasPrimary && r.Link != topology.LinkUp
+		m.replica.wasEligibleInSync = r.IsEligible() && (m.replica.wasEligibleInSync || r.Link == topology.LinkUp)
 	} else {
 		m.replica = replicaMemory{wasPrimary: true}
 		if t.Sentinel.Advertised == t.Cluster.Host {

@@ -158,10 +158,45 @@ func TestScaleDownDoesNotLowerTheGuardOfAReplacedPrimary(t *testing.T) {
 	u := healthyUnit(t, a)
 	u.Cluster.Peers, u.Cluster.Leaving, u.Cluster.MinReplicas = []string{a, b}, []string{c}, 0
 	u.Redis.Replicas, u.Redis.GoodReplicas = nil, 0
+	u.others.Redis[0].Priority, u.others.Redis[1].Priority = config.NotEligible, config.NotEligible
 	u.others.Sentinels = []topology.Sentinel{reports(a, a), reports(c, c, epoch(1))}
 	u.expect()
 	u.others.Sentinels = u.others.Sentinels[:1]
 	u.expect(SetGuard)
+}
+
+func TestScaleDownKeepsTheGuardUntilDepartingUnitsAnswerOrAreGone(t *testing.T) {
+	for name, end := range map[string]func(*unit){
+		"answer": func(u *unit) {
+			u.others.Redis = []topology.Redis{{Host: b, Reply: topology.Refused}, healthyRedis(c, a)}
+			u.expect()
+			u.others.Redis[1].Priority = config.NotEligible
+		},
+		"gone": func(u *unit) { u.Cluster.Leaving = nil },
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := healthyUnit(t, a)
+			u.Cluster.Peers, u.Cluster.Leaving, u.Cluster.MinReplicas = []string{a}, []string{b, c}, 0
+			u.Redis.Replicas, u.Redis.GoodReplicas = nil, 0
+			u.others.Redis, u.others.Sentinels = nil, u.others.Sentinels[:1]
+			u.expect()
+			end(u)
+			u.expect(SetGuard)
+		})
+	}
+}
+
+func TestReplicaOfTwoUnitsIsEligibleOnlyBesideVersion8(t *testing.T) {
+	u := healthyUnit(t, b)
+	u.Cluster.Peers, u.Cluster.MinReplicas, u.Redis.Guard = []string{a, b}, 0, 0
+	u.others.Redis[0].Guard, u.others.Redis[0].IsVersion8 = 0, true
+	u.expect()
+	u.others.Redis[0].IsVersion8 = false
+	u.expect(SetPriority)
+	u.Redis.Priority = config.NotEligible
+	u.expect()
+	u.others.Redis[0].IsVersion8 = true
+	u.expect(SetPriority)
 }
 
 func TestPrimaryStepsDownOnceItsOwnSentinelHasReplacedIt(t *testing.T) {

@@ -33,6 +33,9 @@ func (t *tick) fence() {
 	case r.IsFenced():
 		if reasons = t.reasonToStayFenced(); reasons == 0 {
 			_, most := t.guardRange(t.peers())
+			if !t.Cluster.HasGuard() {
+				most = t.lowestGuard(t.peers())
+			}
 			t.emit(Action{Kind: SetGuard, Value: most})
 			reasons = t.Memory.Reasons // until a snapshot shows that the fence is gone
 		}
@@ -97,8 +100,7 @@ func (t *tick) checkPartition() bool {
 	if isKnown := m.hasHadReplica || t.since(m.replicatedAt) >= promotionGrace; t.Redis.Guard == 0 && isKnown {
 		own.Replicas = withObservedPriorities(own.Replicas)
 	}
-	own.Replicas = t.withLinkedEligible(own.Replicas)
-	hasLost := hasLostReplicas(c, withoutBusyReplicas(own, c.DownAfterMS/4), c.DownAfterMS/2)
+	hasLost := t.hasLostReplicas(withoutBusyReplicas(own, c.DownAfterMS/4), c.DownAfterMS/2)
 	isStalled := func(link topology.Replica) bool {
 		seen, _ := own.Replica(link.Host)
 		return link.Online && link.LagSeconds > t.Redis.MaxLag && seen.SilentMS >= c.DownAfterMS/2
@@ -110,10 +112,10 @@ func (t *tick) checkPartition() bool {
 	}
 	m.hasLostReplicas = hasLost
 	// The first unanswered PING may be the start of a partition.
-	if isPartitioned(c, own, 1) || hasLostReplicas(c, own, 1) && !hasLost {
+	if t.isPartitioned(own, 1) || t.hasLostReplicas(own, 1) && !hasLost {
 		t.again(soon)
 	}
-	return isPartitioned(c, own, c.DownAfterMS/2) || t.hasLostThirdUnit(own)
+	return t.isPartitioned(own, c.DownAfterMS/2)
 }
 
 // checkStalledFailover reports whether a Sentinel that was silent when the fence was lowered is back, and still fails over. It goes
@@ -187,8 +189,8 @@ func (t *tick) checkSentinels(peers *topology.Survey) Reasons {
 		return FailingOver
 	case t.lacksSentinel(peers) && t.showsFailover(peers):
 		return FailingOver
-	case t.Cluster.FailoverQuorum != "" && slices.ContainsFunc(peers.Redis, t.isSuccessor):
-		return FailingOver // It can win an election although Sentinel has forgotten its promotion.
+	case slices.ContainsFunc(peers.Redis, t.isSuccessor):
+		return FailingOver // Sentinel has forgotten that promotion, but may repeat it, and the successor can win an election.
 	}
 	return 0
 }
@@ -223,10 +225,14 @@ func (t *tick) prepareReplicas(peers *topology.Survey) (areReady bool) {
 		return false
 	}
 	areReady = t.spreadEpoch(peers)
-	for _, host := range config.Without(c.Others(c.Host), online...) {
-		// This replica will lack the new writes. After a restart of the primary it also has a higher replication offset than the
-		// replicas that have synced, so Sentinel would prefer it. Its own agent makes it eligible again.
-		if other := peers.RedisAt(host); other.IsReplica() && other.IsEligible() {
+	uncounted := c.Others(c.Host)
+	if c.HasGuard() {
+		uncounted = config.Without(uncounted, online...)
+	}
+	for _, host := range uncounted {
+		// This replica may lack the new writes. After a restart of the primary it also has a higher replication offset than the
+		// replicas that have synced, so Sentinel would prefer it. One of version 8 that is in sync would be eligible again at once.
+		if other := peers.RedisAt(host); other.IsReplica() && other.IsEligible() && !(other.IsVersion8 && slices.Contains(online, host)) {
 			t.do(Action{Kind: WithdrawReplica, Host: host})
 			areReady = false
 		}

@@ -19,9 +19,11 @@ func (t *tick) adjustGuard() {
 		return
 	case r.Guard > c.MinReplicas:
 		// A guard that is not met may be all that stops a replaced primary.
-		if r.GoodReplicas >= r.Guard || t.peers() != nil && !mayBeSuperseded(c.Host, t.Peers.Sentinels) {
-			t.do(Action{Kind: SetGuard, Value: c.MinReplicas})
+		peers := t.peers()
+		if peers != nil && r.Guard > t.lowestGuard(peers) && (r.GoodReplicas >= r.Guard || !mayBeSuperseded(c.Host, peers.Sentinels)) {
+			t.do(Action{Kind: SetGuard, Value: t.lowestGuard(peers)})
 		}
+		t.again(waiting)
 		return
 	case online < r.Guard:
 		t.again(waiting)

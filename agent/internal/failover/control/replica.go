@@ -25,8 +25,8 @@ type replicaMemory struct {
 	catchUpTo topology.Position
 	// wasPrimary holds until its first link. Sentinel may have demoted it, which leaves it eligible without the writes since.
 	wasPrimary bool
-	// isUncounted means that it was eligible as one of two units, and has not seen a write guard on the primary since.
-	isUncounted bool
+	// wasEligibleInSync means that it has had a link since it became eligible.
+	wasEligibleInSync bool
 }
 
 // superviseReplica decides whether Sentinel may promote the local replica, and reports whether the replica is ready. A missing
@@ -52,6 +52,9 @@ func (t *tick) superviseReplica() (isReady bool) {
 	case !hasUsualGuard || t.primary() == nil:
 	case t.reasonToStayIneligible() != "":
 		t.wait("watch: this replica is in sync, but not eligible: " + t.reasonToStayIneligible())
+	case !c.HasGuard() && !t.mayBeEligibleUnguarded(t.primary()):
+		t.wait("watch: this replica is in sync; without a write guard, it takes over only in a handover")
+		return true
 	default:
 		t.Memory.waitsFor = ""
 		t.do(Action{Kind: SetPriority, Value: config.Eligible}.info("watch: this replica is in sync, and eligible", "primary", r.PrimaryHost))
@@ -126,10 +129,10 @@ func (t *tick) reasonToWithdraw() string {
 		*behind = stopwatch{}
 	}
 	switch {
-	case t.hasLostUnguardedPrimary():
-		return "a third unit has joined, and the unreachable primary has no write guard"
 	case !r.IsEligible():
 		return ""
+	case t.isUncounted():
+		return "no write guard counts it"
 	case r.Link == topology.LinkUp && !t.Cluster.IsPlanned():
 		return "its unit is being removed"
 	case r.Link == topology.LinkUp && (t.lacksVolume() || r.HasDiskError):
@@ -158,8 +161,7 @@ func (t *tick) isLeftBehind() bool {
 	return peers != nil && slices.ContainsFunc(peers.Redis, func(other topology.Redis) bool {
 		// A replica that stays has the writes even if it is not eligible, as with a full volume.
 		stays := !other.IsStopping && slices.Contains(t.Cluster.Peers, other.Host)
-		isUnguarded := len(t.Cluster.Peers) == 2 // The primary goes on without this replica; see hasThirdVoter.
-		return (stays || other.IsEligible() || isUnguarded) && isLeftBehind(t.Redis.Info, other.Info)
+		return (stays || other.IsEligible()) && isLeftBehind(t.Redis.Info, other.Info)
 	})
 }
 

@@ -87,9 +87,11 @@ func TestIsPartitioned(t *testing.T) {
 		"scaling up with one unit lost":    {three, []topology.KnownNode{silent(b)}, []topology.KnownNode{away}, false},
 		"a Sentinel cannot be dialled":     {three, []topology.KnownNode{silent(b), silent(c)}, []topology.KnownNode{away, down}, true},
 		"peers have not started":           {three, nil, nil, false},
+		"scaling down to one":              {&config.Cluster{Peers: []string{a}, Leaving: []string{b, c}}, []topology.KnownNode{silent(b), silent(c)}, []topology.KnownNode{away, away}, true},
 		"one of two is no majority":        {two, []topology.KnownNode{silent(b)}, []topology.KnownNode{away}, false},
 	} {
-		if found := isPartitioned(test.cluster, topology.Sentinel{Replicas: test.replicas, Quorum: 2, Others: test.sentinels}, 1000); found != test.want {
+		now := tick{Snapshot: &Snapshot{Cluster: test.cluster, Redis: topology.Redis{Guard: 1}}}
+		if found := now.isPartitioned(topology.Sentinel{Replicas: test.replicas, Quorum: 2, Others: test.sentinels}, 1000); found != test.want {
 			t.Errorf("%s: %t", name, found)
 		}
 	}

@@ -74,22 +74,22 @@ func mayBeSuperseded(host string, sentinels []topology.Sentinel) bool {
 }
 
 // hasLostReplicas reports whether the primary has lost contact with replicas that could replace it. Two conditions must hold:
-// fewer than MinReplicas replicas respond, and at least one unresponsive replica is promotable. A replica is unresponsive if the
+// fewer replicas respond than its guard needs, and at least one unresponsive replica is promotable. A replica is unresponsive if the
 // local Sentinel, own, has waited limitMS for its PING reply.
-func hasLostReplicas(c *config.Cluster, own topology.Sentinel, limitMS int) bool {
+func (t *tick) hasLostReplicas(own topology.Sentinel, limitMS int) bool {
+	hosts, needed := t.Cluster.Peers, t.Cluster.MinReplicas
+	if t.keepsGuard() {
+		hosts, needed = t.otherUnits(), 1
+	}
 	left, promotable := 0, 0
 	for _, each := range own.Replicas {
 		switch {
-		case !slices.Contains(c.Peers, each.Host):
+		case !slices.Contains(hosts, each.Host):
 		case each.SilentMS < limitMS:
 			left++
 		case each.IsEligible():
 			promotable++
 		}
-	}
-	needed := c.MinReplicas
-	if hasThirdVoter(c, own) {
-		needed = max(needed, 1) // The Sentinel of a third unit votes before that unit is planned, and after.
 	}
 	return left < needed && promotable > 0
 }
@@ -122,9 +122,9 @@ func withObservedPriorities(replicas []topology.KnownNode) []topology.KnownNode 
 
 // isPartitioned reports whether the other side of a network partition could replace the local primary. That takes a promotable
 // replica and enough Sentinels. own is the local Sentinel.
-func isPartitioned(c *config.Cluster, own topology.Sentinel, limitMS int) bool {
+func (t *tick) isPartitioned(own topology.Sentinel, limitMS int) bool {
 	lost := count(own.Others, func(each topology.KnownNode) bool { return each.SilentMS >= limitMS })
-	return hasLostReplicas(c, own, limitMS) && lost >= own.Quorum && 2*lost > len(own.Others)
+	return t.hasLostReplicas(own, limitMS) && lost >= own.Quorum && 2*lost > len(own.Others)
 }
 
 // FailoverRetry is the time between failover requests: about the duration of a failover.

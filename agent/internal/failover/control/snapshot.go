@@ -115,14 +115,14 @@ type Memory struct {
 	volume         volumeMemory
 	history        historyMemory
 	oom            oomMemory
-	durable        durableMemory
+	yield          yieldMemory
 }
 
 // AfterExit returns the memory with which the agent starts Redis again.
 func (m Memory) AfterExit(hasFailedToWrite bool) Memory {
 	m.volume.hasJustFailed = m.volume.hasJustFailed || hasFailedToWrite
 	return Memory{
-		StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow, volume: m.volume, durable: m.durable,
+		StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow, volume: m.volume, yield: m.yield,
 		oom: oomMemory{isReported: m.oom.isReported},
 	}
 }

@@ -21,7 +21,7 @@ const (
 
 // BusyTimerMS returns Sentinel's down-after-milliseconds while the primary is busy.
 func BusyTimerMS(c *config.Cluster) int {
-	if c.MinReplicas == 0 {
+	if !c.HasGuard() {
 		return int(forever.Milliseconds())
 	}
 	return int((c.StallLimit() + killTime).Milliseconds())
@@ -65,7 +65,7 @@ func (t *tick) endStall() {
 		m.local.role = topology.RolePrimary // Redis may have been promoted since its last reply.
 	}
 	silence := min(t.since(m.stall.repliedAt), t.since(t.Process.Started))
-	isOverdue := wasStalled && c.MinReplicas > 0 && silence >= c.StallLimit()+c.Limits.CheckInterval
+	isOverdue := wasStalled && c.HasGuard() && silence >= c.StallLimit()+c.Limits.CheckInterval
 	hasCandidate := slices.ContainsFunc(peers.Redis, func(r topology.Redis) bool { return r.IsReplica() && r.IsEligible() })
 	_, isReplaced := t.servingSuccessor(peers)
 	if m.local.role == topology.RolePrimary && (isReplaced || hasCandidate && (isOverdue || IsBeingReplaced(c.Host, peers.Sentinels))) {

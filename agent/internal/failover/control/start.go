@@ -60,7 +60,7 @@ func (t *tick) start() {
 	case data == topology.AOF || data == topology.Snapshot:
 		t.startWithData(peers, isDown)
 	default:
-		t.startWithoutData(data, sentinels, isDown)
+		t.startWithoutData(data, peers, isDown)
 	}
 }
 
@@ -83,7 +83,7 @@ func isYielding(primary *topology.Redis, host string) bool {
 // startWithData decides for a unit that the Sentinels name as the primary, and that can load its data.
 func (t *tick) startWithData(peers *topology.Survey, isDown bool) {
 	c, m, sentinels := t.Cluster, &t.Memory, peers.Sentinels
-	m.durable.writtenAt = t.Volume.WrittenAt
+	m.yield.writtenAt = t.Volume.WrittenAt
 	isReplaceable := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
 		return slices.ContainsFunc(s.Replicas, topology.KnownNode.MayBePromoted)
 	})
@@ -98,7 +98,7 @@ func (t *tick) startWithData(peers *topology.Survey, isDown bool) {
 		// Sentinel is about to fail over, and would demote this unit.
 		t.waitToStart("the Sentinels have noticed the absence of this node")
 	case yields && isReplaceable && t.outranksReplicas(peers):
-		t.startAsPrimary(StartFencedPrimary, "with fsynced writes that its replicas may lack")
+		t.startAsPrimary(StartFencedPrimary, "with writes that its replicas may lack")
 	case yields && isReplaceable && m.requestedAt.IsZero() && !isDown && len(executors) > 0:
 		// A loading Redis still replies to PING, so Sentinel might never fail over by itself.
 		t.requestFailover(executors, "guarded start: the Sentinels name this node, "+reason)
@@ -129,8 +129,11 @@ func (t *tick) reasonToYield() string {
 }
 
 // startWithoutData decides for a unit that the Sentinels name as the primary, but that would erase the data of its replicas.
-func (t *tick) startWithoutData(data topology.Data, sentinels []topology.Sentinel, isDown bool) {
-	c := t.Cluster
+func (t *tick) startWithoutData(data topology.Data, peers *topology.Survey, isDown bool) {
+	c, sentinels := t.Cluster, peers.Sentinels
+	if !c.HasGuard() && !t.Volume.MayStartEmpty {
+		t.offerReplica(data, peers)
+	}
 	isAlone := c.IsSingleUnit() && len(sentinels) == 1
 	aloneFor := t.Memory.alone.measure(isAlone, t.now)
 	// Sentinel finds a new unit before the hook that lists it has run.
@@ -190,7 +193,7 @@ func (t *tick) startAsPrimary(kind Kind, reason string) {
 // launch emits an action that starts Redis, and resets the memory for the new process.
 func (t *tick) launch(a Action) {
 	m := t.Memory
-	t.Memory = Memory{StandbyEpoch: m.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica, volume: m.volume, durable: m.durable}
+	t.Memory = Memory{StandbyEpoch: m.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica, volume: m.volume, yield: m.yield}
 	a.Value = int(t.Memory.StandbyEpoch)
 	t.emit(a)
 }

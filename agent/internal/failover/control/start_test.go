@@ -187,10 +187,11 @@ func decideStart(cluster *config.Cluster, f Facts, sentinels []topology.Sentinel
 	if f.SinceRequest > 0 {
 		memory.requestedAt = now.Add(-f.SinceRequest)
 	}
+	current := topology.Redis{Host: c, WrittenAt: now, Info: topology.Info{Role: topology.RoleReplica, Priority: 1, HasKeys: true}}
 	return Decide(&Snapshot{
 		Cluster:  cluster,
 		Volume:   Volume{Data: f.Data, MayStartEmpty: f.MayStartEmpty, IsLarge: f.ShouldYield},
-		Peers:    &topology.Survey{Began: now, Ended: now, Sentinels: sentinels},
+		Peers:    &topology.Survey{Began: now, Ended: now, Sentinels: sentinels, Redis: []topology.Redis{current}},
 		Upstream: Upstream{AcceptsReplicas: true},
 	}, memory, now).Actions[0]
 }

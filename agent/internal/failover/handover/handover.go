@@ -125,6 +125,9 @@ func (h *Handover) Run(ctx context.Context) error {
 		// The attempt set replica-priority 0 on the other candidates. Undo that, so that Sentinel can fail over if the primary
 		// stops.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
+		if !h.cluster.HasGuard() {
+			h.makeIneligible(ctx, target)
+		}
 		h.failures.Record(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
 		// Choose the host to leave out of the next attempt. If the Sentinel chosen for the failover did not respond, leave out
 		// that Sentinel's host. Otherwise leave out the target.
@@ -177,6 +180,11 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	// Set replica-priority 0 on the other replicas, and note which of them respond. The handover later waits only for these
 	// replicas to catch up. Waiting for an unresponsive replica would prolong the write pause.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.makeIneligible(ctx, host) })
+	if !c.HasGuard() {
+		if err := h.offerTarget(ctx, target); err != nil {
+			return fmt.Errorf("the target cannot be made eligible: %w", err)
+		}
+	}
 	held, err := h.lockTarget(ctx, target, executor)
 	if err != nil {
 		return fmt.Errorf("the handover lock of the target cannot be taken: %w", err)
@@ -246,6 +254,18 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
 	h.finish(ctx, chosen, held)
 	return nil
+}
+
+// offerTarget makes eligible a replica that no write guard counts, once it has the writes so far.
+func (h *Handover) offerTarget(ctx context.Context, target string) error {
+	end, err := h.redis.Info(ctx, node.Replication)
+	if err == nil {
+		err = poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error { return h.checkPromotable(ctx, target, h.source, end.Offset) })
+	}
+	if err != nil {
+		return err
+	}
+	return node.RedisAt(h.cluster, target).SetPriority(ctx, config.Eligible)
 }
 
 // finish completes a handover by making the other nodes promotable replicas of the new primary. The old primary is demoted last,
@@ -509,6 +529,9 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 // restorePriorities makes replicas promotable again once they are in sync, so that Sentinel can fail over if primary fails. It
 // retries, because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
 func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primary string) {
+	if !h.cluster.HasGuard() {
+		return
+	}
 	// A fixed offset, because a replica under constant load never reaches the current one.
 	end, err := node.RedisAt(h.cluster, primary).Info(ctx, node.Replication)
 	if err != nil && primary != h.source { // If the old primary is lost, Sentinel needs the choice that it had before.

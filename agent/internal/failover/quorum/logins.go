@@ -115,6 +115,11 @@ func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topo
 // usesReplicationUser reports whether a Redis server has the default masteruser, config.ReplicationUser. The default means that
 // the server does not enforce failover-quorum. The result is false if the server is unreachable.
 func usesReplicationUser(ctx context.Context, redis node.Redis) bool {
-	settings, err := redis.Settings(ctx, loginSetting)
-	return err == nil && settings[loginSetting] == config.ReplicationUser
+	return loginOf(ctx, redis) == config.ReplicationUser
+}
+
+// loginOf returns the masteruser of a Redis server, or "" if it is unreachable.
+func loginOf(ctx context.Context, redis node.Redis) string {
+	settings, _ := redis.Settings(ctx, loginSetting) // The control loop logs an unreachable unit.
+	return settings[loginSetting]
 }

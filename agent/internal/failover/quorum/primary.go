@@ -19,6 +19,15 @@ import (
 
 func (k *task) existing() []string { return k.cluster.PeersAndLeaving() }
 
+// staying returns the units that the next generation is for. A failover would wait for a departing member. With fewer than three
+// planned units, the option is about to end.
+func (k *task) staying() []string {
+	if k.cluster.HasGuard() {
+		return k.cluster.Peers
+	}
+	return k.existing()
+}
+
 // broadcast sends a request to the other units and returns their responses together with own.
 func (k *task) broadcast(own Response, send func(c *config.Cluster, host string) (Response, error), isEnough func(responses) bool) responses {
 	c := k.cluster
@@ -65,7 +74,7 @@ func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool)
 	k.report(&Status{Silent: all.votes().missing(members)})
 	// Require replies from a majority. This unit may have lost its volume, and with it the state of an earlier election. The
 	// unreachable units might be the only ones that still know of that election.
-	if !all.votes().IsMajority(members, k.existing()) {
+	if k.unit.IsClosed() && !k.isMajorityBlank(ctx, all.votes()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
@@ -84,6 +93,21 @@ func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool)
 		k.admitBlank(ctx, all, g)
 		return nil
 	})
+}
+
+// isMajorityBlank reports whether most units know of no election. A unit whose agent has not voted shows that by its masteruser, so
+// that Redis replicates also behind a NetworkPolicy that closes the agents' port.
+func (k *task) isMajorityBlank(ctx context.Context, votes Votes) bool {
+	if votes.IsMajority(k.existing(), k.existing()) {
+		return true
+	}
+	silent := votes.missing(k.existing())
+	for i, login := range poll.All(silent, func(host string) string { return loginOf(ctx, node.RedisAt(k.cluster, host)) }) {
+		if login == config.ReplicationUser || login == config.BlankUser {
+			votes = append(votes, Vote{Host: silent[i]})
+		}
+	}
+	return votes.IsMajority(k.existing(), k.existing())
 }
 
 // campaign runs an election to confirm the local Redis as the primary. An election is needed after Redis is promoted or
@@ -147,7 +171,7 @@ func (k *task) maintainGeneration(ctx context.Context) error {
 	k.report(&Status{Silent: votes.missing(intersect(g.Members, k.existing())), Unadmitted: k.admitBlank(ctx, all, g)})
 
 	// A unit that has voted in a newer election rejects all older generations, so pick a number above any that a unit has seen.
-	next := Generation{votes.Latest() + 1, g.Primary, votes.NextMembers(g, k.existing())}
+	next := Generation{votes.Latest() + 1, g.Primary, votes.NextMembers(g, k.staying())}
 	if votes.Latest() == g.Number && slices.Equal(next.Members, g.Members) {
 		return nil
 	}

@@ -43,6 +43,8 @@ type process struct {
 	isOpen   bool // Redis is the elected primary, and has the ACL user that its replicas log in as
 	isChosen bool // Redis was just promoted, or started as the primary
 
+	isLockedOut bool // Redis has started under the option, and the first election may have taken place
+
 	hasFailedFsync bool // an fsync has failed, so Redis may acknowledge writes that are not in the AOF
 }
 
@@ -78,9 +80,11 @@ func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	u.reset(process{id: rand.Text(), isLoaded: !skipsLoad})
+	u.reset(process{id: rand.Text(), isLoaded: !skipsLoad, isLockedOut: u.activation != ""})
 	if u.activation == "" {
 		return nil, nil
+	} else if u.record.IsBlank() {
+		return []string{loginSetting + " " + config.BlankUser}, nil
 	}
 	return []string{loginSetting + " " + config.FencedUser}, nil
 }
@@ -135,7 +139,9 @@ func (u *Unit) reset(next process) {
 	u.publish()
 }
 
-func (u *Unit) publish() { u.isClosed.Store(!u.record.IsBlank() && !u.redis.isOpen) }
+func (u *Unit) publish() {
+	u.isClosed.Store((!u.record.IsBlank() || u.redis.isLockedOut) && !u.redis.isOpen)
+}
 
 func (u *Unit) forget() error {
 	u.record, u.isUnstored = Record{}, false
@@ -220,7 +226,7 @@ func (u *Unit) deactivate(ctx context.Context, c *config.Cluster) error {
 			return err
 		}
 	}
-	u.redis.progress, u.redis.isOpen = Progress{}, false
+	u.redis.progress, u.redis.isOpen, u.redis.isLockedOut = Progress{}, false, false
 	slog.Info("quorum: the option no longer applies")
 	return nil
 }
@@ -419,6 +425,10 @@ func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error 
 			return nil
 		}
 		_, err := logInAs(ctx, c, config.ReplicationUser, c.Host)
+		if err == nil {
+			u.redis.isLockedOut = false
+			u.publish()
+		}
 		return err
 	})
 	return err

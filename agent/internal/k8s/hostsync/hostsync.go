@@ -149,7 +149,7 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 	}
 	// Lower repl-timeout briefly, because nothing else aborts a pending connection attempt. Restore the timeout even if CONFIG SET
 	// returns an error, because Redis may still have applied the change.
-	shortenErr := own.Set(ctx, "repl-timeout", 1)
+	shortenErr := own.Set(ctx, config.ReplTimeoutSetting, 1)
 	poll.Until(4*time.Second, poll.Long, func() bool {
 		info, err := own.Info(ctx, node.Replication)
 		return err != nil || info.Syncing || info.Link != topology.LinkDown
@@ -164,7 +164,7 @@ func resetReplTimeout(ctx context.Context, c *config.Cluster) error {
 		if err != nil {
 			return err
 		}
-		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.Reload().ReplTimeoutIn(epoch))
+		return node.LocalRedis(c).Set(ctx, config.ReplTimeoutSetting, c.Reload().ReplTimeoutIn(epoch))
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/topology"
 )
 
-func TestDurablePrimaryYieldsOnlyToReplicaThatKeptUp(t *testing.T) {
+func TestCrashedPrimaryYieldsOnlyToReplicaThatKeptUp(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	lag := func(s *Snapshot) { s.Peers.Redis[0].Stream.Offset-- }
 	for name, test := range map[string]struct {
@@ -20,13 +20,13 @@ func TestDurablePrimaryYieldsOnlyToReplicaThatKeptUp(t *testing.T) {
 		"lagged":             {func(s *Snapshot, _ *Memory) { lag(s) }, false},
 		"silent":             {func(s *Snapshot, _ *Memory) { s.Peers.Redis = nil }, false},
 		"ineligible":         {func(s *Snapshot, _ *Memory) { s.Peers.Redis[0].Priority = 0 }, false},
-		"not durable":        {func(s *Snapshot, _ *Memory) { lag(s); s.Cluster.Persistence = "" }, true},
+		"durable":            {func(s *Snapshot, _ *Memory) { lag(s); s.Cluster.Persistence = config.Durable }, false},
 		"cannot load":        {func(s *Snapshot, _ *Memory) { lag(s); s.Process.HasCrashed = true }, true},
 		"new agent, kept up": {func(s *Snapshot, m *Memory) { *m, s.Peers.Redis[0].WrittenAt = Memory{}, now.Add(-time.Second/2) }, true},
 		"new agent, lagged":  {func(s *Snapshot, m *Memory) { *m, s.Peers.Redis[0].WrittenAt = Memory{}, now.Add(-2*time.Second) }, false},
 	} {
 		for _, isLarge := range []bool{true, false} { // A small file turns out to load slowly.
-			cluster := &config.Cluster{Host: a, Peers: []string{a, b, c}, Limits: config.DefaultLimits, Persistence: config.Durable}
+			cluster := &config.Cluster{Host: a, Peers: []string{a, b, c}, Limits: config.DefaultLimits}
 			stream := topology.Stream{ReplID: "x", Offset: 9}
 			own := topology.Redis{Reply: topology.Replied, MaxLag: 1, Info: topology.Info{Role: topology.RolePrimary, Stream: stream}}
 			memory := Decide(&Snapshot{Cluster: cluster, Process: Process{Started: now}, Redis: own}, Memory{}, now).Memory.AfterExit(false)

@@ -1,0 +1,72 @@
+package control
+
+import (
+	"slices"
+	"time"
+
+	"pod-agent/internal/topology"
+)
+
+// With fewer than three units the primary has no write guard, so its replica may miss any number of writes. That replica has
+// priority 0. It takes over in a handover, beside a primary that accepts no writes, or for one that has returned without its data.
+
+// mayBeEligibleUnguarded reports whether a replica may be eligible although no write guard will count it.
+func (t *tick) mayBeEligibleUnguarded(primary *topology.Redis) bool {
+	lacksVolume := primary.IsFenced() && (primary.LacksVolume || primary.HasDiskError)
+	return lacksVolume || t.Memory.StandbyEpoch.IsReadOnly() || primary.IsVersion8
+}
+
+// isUncounted reports whether the primary may accept writes without this eligible replica.
+func (t *tick) isUncounted() bool {
+	m := &t.Memory.replica
+	if t.Memory.StandbyEpoch.IsReadOnly() || t.Cluster.HasGuard() && !t.isCurrent(t.Primary) {
+		return false
+	}
+	switch primary := t.primary(); {
+	case primary == nil, primary.Reply == topology.Refused:
+		return false
+	case primary.Reply != topology.Replied:
+		return !t.Cluster.HasGuard() && m.wasEligibleInSync // Otherwise it was chosen in place of that primary.
+	default:
+		isGuarded := t.Cluster.HasGuard() && primary.Guard > 0
+		return primary.IsPrimary() && !primary.IsLocked && !isGuarded && !t.mayBeEligibleUnguarded(primary) && t.Redis.Link == topology.LinkUp
+	}
+}
+
+// offerReplica makes the replica of a primary that has no loadable data eligible. A damaged file is given up only for a replica that
+// has not restarted since it was in sync.
+func (t *tick) offerReplica(data topology.Data, peers *topology.Survey) {
+	var candidates []topology.Candidate
+	for _, host := range t.otherUnits() {
+		if r := peers.RedisAt(host); r.Reply != topology.Replied || r.Loading || r.IsEligible() {
+			return
+		} else if !r.HasLostData() && (data == topology.NoData || !r.LinkNeverUp) {
+			candidates = append(candidates, topology.CandidateOf(r, t.now, time.Time{}))
+		}
+	}
+	// The charm promotes a departing unit that has more data.
+	if best := topology.Hosts(topology.Rank(candidates)); len(best) > 0 && slices.Contains(t.Cluster.Peers, best[0]) {
+		t.do(Action{Kind: OfferReplica, Host: best[0]}.
+			info("guarded start: this node has no data that it can load; its replica is made eligible", "replica", best[0]))
+	}
+}
+
+// keepsGuard reports whether the primary still has a guard, although fewer than three units will remain. The departing units could
+// form a majority without it, and promote a replica.
+func (t *tick) keepsGuard() bool {
+	return !t.Cluster.HasGuard() && len(t.Cluster.PeersAndLeaving()) >= 3 && t.Redis.Guard > 0
+}
+
+// lowestGuard returns the min-replicas-to-write to which the primary may go down. After a scale-down it is 0 only once the departing
+// units have answered or are gone, and no replica is eligible.
+func (t *tick) lowestGuard(peers *topology.Survey) int {
+	mayBePromoted := func(host string) bool {
+		other := peers.RedisAt(host)
+		hasAnswered := other.Reply == topology.Replied || other.Reply == topology.Refused
+		return other.IsPrimary() || other.IsEligible() || !hasAnswered && slices.Contains(t.Cluster.Leaving, host)
+	}
+	if t.keepsGuard() && slices.ContainsFunc(t.otherUnits(), mayBePromoted) {
+		return 1
+	}
+	return t.Cluster.MinReplicas
+}
