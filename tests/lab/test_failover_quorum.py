@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -27,7 +26,7 @@ from trials.logs import LogMarks
 pytestmark = pytest.mark.extended
 
 
-CONFIG = {"failover-quorum": True, "down-after": 5000}
+CONFIG = {"down-after": 5000}
 ALL_KEYS_ON_ALL_UNITS = [len(quorum.KEYS)] * 3
 
 
@@ -126,29 +125,12 @@ def risk_warning(*units: str) -> str:
     return f"and {', '.join(sorted(units))} may have confirmed"
 
 
-@contextmanager
-def quorum_port_blocked(cluster: Cluster, *units: str) -> Iterator[None]:
-    """Drop the replies from port 6382 of the units to other pods, like a NetworkPolicy."""
-
-    def change_rule(verb: str) -> None:
-        rule = f"ip rule {verb} priority 100 iif lo ipproto tcp sport 6382 blackhole".split()
-        for unit in units:
-            result = cluster.model.exec(unit, "charm", rule)
-            assert result.returncode == 0, result.stderr
-
-    change_rule("add")
-    try:
-        yield
-    finally:
-        change_rule("delete")
-
-
 @pytest.mark.long
 def test_switchover_begins_only_if_quorum_can_confirm_it(cluster: Cluster):
     primary, (first, second) = cluster.primary(), cluster.replicas()
     cluster.model.elect(primary)
     since_s = time.monotonic()
-    with quorum_port_blocked(cluster, primary, first, second):
+    with quorum.port_blocked(cluster, primary, first, second):
         silent = f"no answer from {first}, {second} on port 6382"
         cluster.wait_for_status(APP, "active", silent, tick=True)
         assert silent in cluster.model.run(primary, "status").results["failover-quorum"]
@@ -158,7 +140,7 @@ def test_switchover_begins_only_if_quorum_can_confirm_it(cluster: Cluster):
     # The status must change without update-status, which runs every five minutes.
     cluster.until(lambda: [silent] * (not cluster.status_mismatch(APP, "active", silent)), LIMIT_S)
 
-    with quorum_port_blocked(cluster, first):
+    with quorum.port_blocked(cluster, first):
         cluster.wait_for_status(APP, "active", f"no answer from {first} on", tick=True)
         assert cluster.model.run(primary, "switchover").results["primary"] == second
         cluster.until(cluster.not_served)
@@ -369,3 +351,40 @@ def test_agent_port_requires_password(cluster: Cluster):
     script = f"{wire.CLI} -p 6382 VOTE '{{}}'; {wire.CLI} -p 6382 AUTH operator wrong"
     output = cluster.model.exec(cluster.primary(), "redis", ["sh", "-c", script]).stdout
     assert output.count("NOAUTH") == 2
+
+
+@pytest.mark.long
+def test_closed_port_keeps_election_off_and_stops_no_restart(tmp_path: Path):
+    """The default changes under a NetworkPolicy that was written for version 8."""
+    with Cluster("closed", tmp_path, {**CONFIG, "failover-quorum": False}) as cluster:
+        cluster.form(3)
+        with quorum.port_blocked(cluster, *cluster.units()):
+            cluster.model.config(APP, {"failover-quorum": True})
+            cluster.wait_for_status(APP, "active", "not in effect: no answer from")
+            cluster.run("switchover")
+            cluster.kill_server(cluster.primary(), "redis")
+            cluster.until(lambda: cluster.health_problems(3))
+        cluster.tick(cluster.leader())
+        quorum.wait_until_in_effect(cluster)
+        assert cluster.status()["status"]["message"] == ""
+
+
+@pytest.mark.long
+def test_departing_units_stop_being_members_before_they_are_gone(tmp_path: Path):
+    with Cluster("members", tmp_path, CONFIG) as cluster:
+        model = cluster.model
+        cluster.form(5)
+        quorum.wait_until_in_effect(cluster, 5)
+        primary, departing = cluster.primary(), list(cluster.units())[3:]
+        model.elect(primary)
+
+        def members() -> int:
+            record = json.loads(model.exec(primary, "redis", ["cat", quorum.RECORD]).stdout)
+            return len(record["Record"]["Joined"]["Members"])
+
+        since_s = time.monotonic()
+        model.remove_unit(APP, 2)
+        wait_until(lambda: members() == 3, "three members", LIMIT_S, interval_s=0.2)
+        assert set(departing) & set(cluster.units())
+        cluster.settle(3)
+        assert write_errors(cluster, since_s) == []

@@ -167,9 +167,8 @@ def count_starts(cluster: Cluster, unit: str) -> int:
 
 
 @pytest.mark.long
-def test_io_threads_follows_image_with_failover_quorum(make_cluster: Make):
-    # Unlike Redis 7.0, this version can read the data of Valkey 8.1.
-    config = {"redis-conf": "io-threads 4", "failover-quorum": True}
+def test_io_threads_follows_image(make_cluster: Make):
+    config = {"redis-conf": "io-threads 4"}
     cluster = make_cluster(3, {"redis-image": "redis-7.2"}, config=config)
     wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 4")
 
@@ -177,7 +176,7 @@ def test_io_threads_follows_image_with_failover_quorum(make_cluster: Make):
         cluster.model.attach_resource(APP, "redis-image", image)
         cluster.until(cluster.rolling, ROLL_LIMIT_S)
         wait_for_reply(cluster, "CONFIG GET io-threads", f"io-threads {threads}", status)
-        for name in (APP, *cluster.units()):
+        for name in (APP, *cluster.units()) if status == "blocked" else (APP,):
             cluster.wait_for_status(name, status, text)
         cluster.until(lambda: cluster.problems(3) + cluster.not_served())
         cluster.model.wait_idle(LIMIT_S, hold_s=3.0)
@@ -185,6 +184,7 @@ def test_io_threads_follows_image_with_failover_quorum(make_cluster: Make):
         assert [count_starts(cluster, unit) for unit in cluster.units()] == [1, 1, 1]
         cluster.assert_no_loss_or_error()
 
-    change_image("valkey-8.1", 1, "blocked", "remove io-threads, since on Valkey 8.1.")
-    change_image("redis-7.2", 4, "active", "")
+    change_image("valkey-8.1", 4, "active", "With io-threads, a crash of the primary may lose")
+    cluster.model.config(APP, {"persistence": "durable"})
+    change_image("redis-8.8", 1, "blocked", "remove io-threads, since on Redis 8.8.")
     assert not [line for line in cluster.model.log() if "RestartRedis" in line]

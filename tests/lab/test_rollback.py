@@ -14,7 +14,7 @@ import constants as c
 from lab import Model
 from lab.waiting import wait_until_clear
 from tests.golden import unpack_previous
-from tests.lab.helpers import quorum
+from tests.lab.helpers import quorum, releases
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, Cluster, cli
 from trials import sides
 from trials.ca import CertificateAuthority
@@ -64,6 +64,46 @@ def test_rollback_and_refresh_keep_data_and_safety_options(tmp_path: Path):
             assert "PONG" not in replies("PING")
             assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
         assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
+
+
+def refresh_under_writes(cluster: Cluster, charm: Path) -> None:
+    """Refresh, and assert that no write is lost, and that no status was ever blocked."""
+    cluster.model.refresh(APP, charm)
+    releases.wait_for_end_of_refresh(cluster)
+    histories = [each for name in cluster.units() for each in cluster.model.status_log(name)]
+    assert [each for each in histories if each["current"] == "blocked"] == []
+
+
+@pytest.mark.parametrize("first_primary", UNITS[:2])
+def test_two_units_refresh_and_roll_back_under_writes(tmp_path: Path, first_primary: str):
+    released = unpack_previous(tmp_path)
+    with Cluster("back-pair", tmp_path, charm=released) as cluster:
+        cluster.form(2)
+        cluster.model.trust(APP)
+
+        def other_priority(wanted: int) -> list[str]:
+            lines = cluster.ask(cluster.replicas()[0], "redis", "CONFIG GET replica-priority")
+            return [] if lines[1:] == [str(wanted)] else lines
+
+        for charm, priority in ((ROOT, c.NOT_ELIGIBLE), (released, c.ELIGIBLE)):
+            if cluster.primary() != first_primary:
+                cluster.switch_to(first_primary)
+            cluster.settle()
+            refresh_under_writes(cluster, charm)
+            assert cluster.primary() == UNITS[1], "the last pod has handed over"
+            cluster.until(lambda priority=priority: other_priority(priority))
+
+
+def test_election_starts_after_refresh_and_ends_with_rollback(tmp_path: Path):
+    released = unpack_previous(tmp_path)
+    with Cluster("back-default", tmp_path, charm=released) as cluster:
+        cluster.form(len(UNITS))
+        cluster.model.trust(APP)
+        cluster.model.elect(UNITS[2])
+        refresh_under_writes(cluster, ROOT)
+        quorum.wait_until_in_effect(cluster)
+        refresh_under_writes(cluster, released)
+        assert "failover-quorum" not in cluster.run("status")
 
 
 def test_standby_replicates_through_refresh_and_is_promoted(tmp_path: Path):

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 
 from tests.lab.helpers.lab_cluster import APP, Cluster
@@ -30,6 +32,23 @@ def set_enabled(cluster: Cluster, is_on: bool) -> None:
     cluster.model.config(APP, {"failover-quorum": is_on})
     if is_on:
         wait_until_in_effect(cluster)
+
+
+@contextmanager
+def port_blocked(cluster: Cluster, *units: str) -> Iterator[None]:
+    """Drop the replies from port 6382 of the units to other pods, like a NetworkPolicy."""
+
+    def change_rule(verb: str) -> None:
+        rule = f"ip rule {verb} priority 100 iif lo ipproto tcp sport 6382 blackhole".split()
+        for unit in units:
+            result = cluster.model.exec(unit, "charm", rule)
+            assert result.returncode == 0, result.stderr
+
+    change_rule("add")
+    try:
+        yield
+    finally:
+        change_rule("delete")
 
 
 @dataclass(frozen=True)
