@@ -45,7 +45,7 @@ def test_departing_replica_gives_its_data_to_empty_primary(
 def test_departing_leader_with_only_copy_is_not_held_up_by_quorum(
     make_cluster: Callable[..., Cluster],
 ):
-    cluster = make_cluster(3, config={"failover-quorum": True})
+    cluster = make_cluster(3)
     quorum.wait_until_in_effect(cluster, 3)
     staying, departing, third = cluster.alive()
     assert cluster.primary() == staying

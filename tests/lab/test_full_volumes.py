@@ -22,7 +22,7 @@ ALL_KEYS_ON_ALL_UNITS = [len(quorum.KEYS)] * 3
 @pytest.fixture(params=["fast", "durable"])
 def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Cluster]:
     """Three units with small volumes and confirmed writes."""
-    config = {"failover-quorum": True, "down-after": 5000, "persistence": request.param}
+    config = {"down-after": 5000, "persistence": request.param}
     with Cluster(f"full-{request.param}", tmp_path, config, storage_mb=64) as cluster:
         cluster.form(3)
         quorum.wait_until_in_effect(cluster)

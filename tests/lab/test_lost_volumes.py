@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.cluster import FORMING_LIMIT_S
 
@@ -105,7 +106,11 @@ def test_start_empty_option_applies_only_when_no_unit_has_data(cluster: Cluster)
     cluster.model.config(APP, {"start-empty": True})
     primary, *_, kept = cluster.alive()
     assert cluster.ask(primary, "redis", "SET kept yes", "WAIT 2 5000") == ["OK", "2"]
+    quorum.wait_until_in_effect(cluster)
     erase_volumes(cluster, [unit for unit in cluster.alive() if unit != kept])
+    # One volume of three is no evidence.
+    cluster.wait_for_status(APP, "blocked", "the force-failover action", limit_s=LIMIT_S)
+    cluster.run("force-failover", {"unit": kept, "confirm": True})
     cluster.until_healthy(LIMIT_S)
     assert cluster.ask(kept, "redis", "GET kept") == ["yes"]
     erase_volumes(cluster, cluster.alive())

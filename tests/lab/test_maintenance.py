@@ -205,7 +205,7 @@ def resume(cluster: Cluster) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("has_quorum", [False, True], ids=["default", "failover-quorum"])
+@pytest.mark.parametrize("has_quorum", [False, True], ids=["no-quorum", "quorum"])
 def test_old_and_new_agents_fail_over_together_and_roll_back(has_quorum: bool, tmp_path: Path):
     cluster = Cluster("mixed", tmp_path, charm=unpack_previous(tmp_path), nodes=3)
 

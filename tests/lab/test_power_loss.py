@@ -57,7 +57,7 @@ def test_power_loss_loses_only_writes_that_were_not_synced_to_disk(
 
 @pytest.mark.long
 def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units(tmp_path: Path):
-    config = {"persistence": "durable", "failover-quorum": True, "down-after": 5000}
+    config = {"persistence": "durable", "down-after": 5000}
     with Cluster("waitaof", tmp_path, config, period_s=None, disks=True) as cluster:
         model = cluster.model
         cluster.form(3, {"redis-image": "redis-7.2"})

@@ -30,7 +30,6 @@ pytestmark = pytest.mark.extended
 EVERYTHING = {
     "enable-tls": True,
     "tls-auth-clients": True,
-    "failover-quorum": True,
     "continuous-backup": True,
     "expose-external": "loadbalancer",
 }

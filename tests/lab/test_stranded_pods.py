@@ -37,7 +37,7 @@ def wait_for_stopped_uniters(cluster: Cluster, units: int) -> None:
     ("config", "is_primary_lost", "is_trusted"),
     [
         pytest.param({}, True, False, id="default"),
-        pytest.param({"failover-quorum": True}, True, True, id="quorum"),
+        pytest.param({}, True, True, id="trusted"),
         pytest.param({"persistence": "none"}, False, False, id="no-persistence"),
     ],
 )
@@ -45,7 +45,7 @@ def test_refresh_completes_although_most_old_pods_run_no_server(
     make_cluster: Callable[..., Cluster], config: dict, is_primary_lost: bool, is_trusted: bool
 ):
     cluster = make_cluster(5, config=config)
-    if "failover-quorum" in config:
+    if not config:
         quorum.wait_until_in_effect(cluster, 5)
     lost = cluster.alive() if is_primary_lost else cluster.replicas()
     # The partition stands in for pods that are created just before the refresh.
@@ -67,7 +67,7 @@ def test_refresh_completes_although_most_old_pods_run_no_server(
 def test_last_old_pod_is_replaced_while_the_new_pods_wait_for_its_data(
     make_cluster: Callable[..., Cluster], is_trusted: bool
 ):
-    cluster = make_cluster(3, config={"failover-quorum": True})
+    cluster = make_cluster(3)
     model = cluster.model
     quorum.wait_until_in_effect(cluster)
     assert cluster.primary() == f"{APP}/0"
