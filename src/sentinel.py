@@ -109,19 +109,6 @@ class Sentinel:
         with self._connect() as client:
             ask(client, "SENTINEL", "FAILOVER", self._name)
 
-    def forget_nodes(self, budget_s: float) -> None:
-        """Reset, and retry while this Sentinel is unreachable. For a unit's last hook."""
-        import tenacity
-
-        for attempt in tenacity.Retrying(
-            retry=tenacity.retry_if_exception_type(UnreachableError),
-            wait=tenacity.wait_fixed(_POLL_S),
-            stop=tenacity.stop_after_delay(budget_s),
-            reraise=True,
-        ):
-            with attempt, self._connect() as client:
-                ask(client, "SENTINEL", "RESET", self._name)
-
     def reset(self, replicas: int, others: int, budget_s: float) -> None:
         """Reset, then wait until the given numbers of replicas and Sentinels are rediscovered."""
         # Imported lazily: few hooks reset a Sentinel.

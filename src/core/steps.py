@@ -114,8 +114,6 @@ class RestartRedis(Step):
 class ShutDown(Step):
     keeps_state: bool = False
     """Keep Sentinel's state on the volume, for a later scale-up from zero."""
-    resets: str | None = None
-    """The host whose Sentinel must forget this unit before Redis stops."""
 
 
 class SetRedis(Step):

@@ -31,7 +31,7 @@ from decisions.security import password_rotation as rotation
 from decisions.security import tls_rollout
 from decisions.security.plain_port import ClosePlainPort
 from decisions.settings import server_setup
-from errors import RedisClientError, WorkloadError
+from errors import WorkloadError
 from loop import backup_steps, setup_check
 from loop.collect_standby import parse_source
 from relations import valkey_client
@@ -119,9 +119,7 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
         try:
             # A new pod must not start a Sentinel that the primary has forgotten.
             hook.sentinel.drop_sentinel_state()
-            if step.resets:
-                Sentinel(step.resets, state.access).forget_nodes(c.RESET_BUDGET_S)
-        except (RedisClientError, WorkloadError) as e:
+        except WorkloadError as e:
             logger.warning("This unit's Sentinel has stopped, but is not fully removed: %s", e)
     hook.redis.stop(c.REDIS)
     hook.sentinel.stop(c.SENTINEL)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 
 import pytest
@@ -19,13 +20,6 @@ from trials.cluster import FORMING_LIMIT_S
 pytestmark = pytest.mark.long
 
 FIRST, SECOND, THIRD = (f"{APP}/{number}" for number in range(3))
-
-
-def wait_for_guard(cluster: Cluster, guard: int) -> None:
-    def has_guard() -> bool:
-        return cluster.ask(FIRST, "redis", "CONFIG GET min-replicas-to-write")[1] == str(guard)
-
-    wait_until(has_guard, f"the write guard is {guard}", interval_s=0.5)
 
 
 def isolate_replica(cluster: Cluster) -> None:
@@ -78,35 +72,28 @@ def test_partitioned_primary_of_two_is_not_replaced_after_scale_up(
     assert cluster.ask(THIRD, "redis", "GET late") == ["1"]
 
 
-def test_partitioned_primary_without_sentinel_is_fenced_while_third_unit_leaves(
+def test_primary_keeps_its_guard_while_departing_unit_could_replace_it(
     make_cluster: Callable[..., Cluster],
 ):
     cluster = make_cluster(3)
     assert cluster.primary() == FIRST
+    cluster.model.elect(FIRST)
     cluster.model.freeze(THIRD, "charm")  # Without its hooks, its Sentinel keeps voting.
     cluster.model.remove_unit(APP)
+
+    def is_configured_for_two() -> bool:
+        agent = cluster.model.exec(FIRST, "redis", ["cat", c.CLUSTER_JSON]).stdout
+        return len(json.loads(agent)["peers"]) == 2
+
     cluster.model.update_status(FIRST)
-    wait_for_guard(cluster, 0)
+    wait_until(is_configured_for_two, "the primary's hook has run", interval_s=0.5)
     cluster.model.freeze(FIRST, "sentinel", wire.SERVER)
     cluster.model.cut(FIRST)
-    wait_for_guard(cluster, c.START_GUARD)
-    assert "NOREPLICAS" in cluster.ask(FIRST, "redis", "SET late 1")[0]
-
-
-def test_primary_is_fenced_if_departing_unit_falls_silent_after_crash(
-    make_cluster: Callable[..., Cluster],
-):
-    cluster = make_cluster(3)
-    isolate_replica(cluster)
-    cluster.model.freeze(THIRD, "charm")
-    cluster.model.remove_unit(APP)
-    cluster.model.update_status(FIRST)
-    wait_for_guard(cluster, 0)
-    cluster.model.freeze(THIRD, "redis")  # So the agent does not restart Redis.
-    assert cluster.model.kill_process(THIRD, "redis", wire.SERVER)
-    cluster.model.cut(FIRST)
-    cluster.model.heal(SECOND)
-    wait_for_guard(cluster, c.START_GUARD)
+    wait_until(
+        lambda: "NOREPLICAS" in cluster.ask(FIRST, "redis", "SET late 1")[0],
+        "the primary refuses writes",
+        interval_s=0.5,
+    )
 
 
 def test_primary_keeps_accepting_writes_in_scale_down_without_its_replica(
@@ -116,7 +103,6 @@ def test_primary_keeps_accepting_writes_in_scale_down_without_its_replica(
     isolate_replica(cluster)
     cluster.model.remove_unit(APP)
     wait_until(lambda: THIRD not in cluster.units(), "the unit has left", FORMING_LIMIT_S)
-    assert not any(cluster.ask(FIRST, "sentinel", f"SENTINEL SENTINELS {APP}"))
     assert cluster.ask(FIRST, "redis", "SET late 1") == ["OK"]
     cluster.model.heal(SECOND)
     cluster.settle(2)

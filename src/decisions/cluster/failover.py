@@ -417,26 +417,7 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
     elif (state.stopping or _is_spare(state)) and (
         c.REDIS in state.pod.redis.running or c.SENTINEL in state.pod.sentinel.running
     ):
-        yield s.ShutDown(keeps_state=not state.planned, resets=_primary_left_alone(state))
-
-
-def _primary_left_alone(state: ClusterState) -> str | None:
-    """Return the primary, if this is the third of three units and the other replica may be down.
-
-    Once both are silent, the primary assumes that they replace it, and refuses writes. Only this
-    unit can tell it that the third Sentinel has stopped for good.
-    """
-    primaries = [host for host in state.planned if is_primary(state, host)]
-    if len(state.planned) != 2 or len(primaries) != 1 or state.failing_over:
-        return None
-    (primary,), (replica,) = primaries, set(state.planned) - set(primaries)
-    view = state.sentinels.get(primary) or state.own_sentinel
-    if view is None or view.others - {*state.planned, state.host}:
-        return None
-    is_down = any(each.host == replica and each.down for each in view.replicas)
-    is_undisputed = all(each.primary_host == primary for each in state.sentinels.values())
-    all_answer = all(host in state.sentinels for host in state.planned)
-    return primary if is_undisputed and (is_down or not all_answer) else None
+        yield s.ShutDown(keeps_state=not state.planned)
 
 
 def _is_spare(state: ClusterState) -> bool:

@@ -9,7 +9,6 @@ import logging
 from collections.abc import Callable
 
 import pytest
-import redis
 from ops import hookcmds, testing
 from ops.pebble import ServiceStatus
 
@@ -270,28 +269,15 @@ def test_unit_that_has_shut_down_reconciles_only_as_leader(juju: Juju, monkeypat
     assert len(reconciled) == 1
 
 
-@pytest.mark.parametrize("is_read_only, attempts", [(False, 2), (True, 0)])
-def test_third_unit_retries_reset_unless_its_sentinel_can_return(
-    juju: Juju, monkeypatch: pytest.MonkeyPatch, is_read_only: bool, attempts: int
+def test_departing_unit_stops_redis_although_its_sentinel_state_remains(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
-    resets = []
-
-    def miss_first_reset(target: str, words: tuple[object, ...]) -> None:
-        if words[:2] == ("SENTINEL", "RESET"):
-            resets.append(target)
-            if len(resets) == 1:
-                raise redis.TimeoutError
-
     def fail(_: Workload) -> None:
         raise WorkloadError("read-only file system")
 
-    if is_read_only:
-        monkeypatch.setattr(Workload, "drop_sentinel_state", fail)
-    juju.cluster.kill(host(1))
-    juju.cluster.before_command = miss_first_reset
+    monkeypatch.setattr(Workload, "drop_sentinel_state", fail)
     juju.dying = {2}
     juju.stop(2)
-    assert resets == [host(0)] * attempts
     assert not juju.cluster.redises[host(2)].running
 
 

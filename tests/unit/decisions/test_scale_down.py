@@ -88,40 +88,6 @@ NOT_SPARE = {
 }
 
 
-THIRD = replace(leaving(at_rest(3, host=H2, is_leader=False), H2), trigger=Stop())
-ALONE = with_sentinels(with_redis(THIRD, h1=None), h1=None)
-UNREACHED = tuple(replace(each, down=each.host == H1) for each in THIRD.sentinels[H0].replicas)
-
-
-@pytest.mark.parametrize(
-    "state, resets",
-    [
-        (ALONE, H0),
-        (with_sentinels(THIRD, h0=replace(THIRD.sentinels[H0], replicas=UNREACHED)), H0),
-        (with_sentinels(ALONE, h0=None), H0),
-        (with_sentinels(THIRD, h0=None), H0),
-        (THIRD, None),
-        (with_sentinels(ALONE, h2=replace(ALONE.sentinels[H2], primary_host=H1)), None),
-        (with_sentinels(ALONE, h0=replace(ALONE.sentinels[H0], failing_over=True)), None),
-        (all_sentinels(ALONE, others=frozenset({H1, H2, H3})), None),
-    ],
-    ids=[
-        "lost",
-        "cut off",
-        "both silent",
-        "missed reply",
-        "healthy",
-        "promoted",
-        "failover",
-        "fourth Sentinel",
-    ],
-)
-def test_third_unit_resets_sentinel_of_primary_without_replica(
-    state: ClusterState, resets: str | None
-):
-    assert ShutDown(resets=resets) in acting_steps(state)
-
-
 def test_spare_replica_shuts_down_before_its_last_hook():
     assert ShutDown() in acting_steps(SPARE)
 

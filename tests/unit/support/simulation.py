@@ -437,10 +437,8 @@ class ClusterSimulation(Application):
                 cluster.sentinel(cluster.best(hosts)).failover()
             case ResetSentinel(target, replicas, others):
                 cluster.sentinel(target).reset(replicas, others, c.RESET_BUDGET_S)
-            case ShutDown(keeps_state, resets):
+            case ShutDown(keeps_state):
                 cluster.kill(host)
-                if resets:
-                    cluster.sentinel(resets).forget_nodes(budget_s=0)
                 if not keeps_state:
                     unit.sentinel_conf = None
                     cluster.sentinels[host].primary = None
