@@ -75,7 +75,7 @@ func throughFile(ctx context.Context, room dumpRoom, fetch func(io.Writer) error
 		defer files.CloseQuietly(file)
 		stop(room.watch(ctx))
 	}()
-	var size counter
+	var size files.Counter
 	if err = fetch(io.MultiWriter(&files.SyncingWriter{File: file}, &size)); err == nil {
 		onFetched(int(size))
 		_, err = io.Copy(to, io.NewSectionReader(file, 0, int64(size)))

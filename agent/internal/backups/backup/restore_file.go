@@ -77,7 +77,7 @@ func receive(from io.Reader, path string, request RestoreRequest) error {
 	if err != nil {
 		return err
 	}
-	sum, received := sha256.New(), counter(0)
+	sum, received := sha256.New(), files.Counter(0)
 	content, _, err := unwrap(io.TeeReader(from, io.MultiWriter(sum, &received)))
 	if err != nil {
 		return err
@@ -114,13 +114,6 @@ func save(content io.Reader, path string) (int64, error) {
 		return 0, unreadable(err)
 	}
 	return written, nil
-}
-
-type counter int64
-
-func (c *counter) Write(block []byte) (int, error) {
-	*c += counter(len(block))
-	return len(block), nil
 }
 
 // unwrap strips age encryption and gzip compression from a backup. If the content is not an RDB file, the error names its format.

@@ -184,3 +184,11 @@ func Space(dir string) (size, free int64, err error) {
 func blockBytes(blocks uint64, blockSize int64) int64 {
 	return int64(min(blocks, maxSpaceBytes/uint64(max(blockSize, 1)))) * blockSize
 }
+
+// Counter is a writer that only counts the bytes.
+type Counter int64
+
+func (c *Counter) Write(block []byte) (int, error) {
+	*c += Counter(len(block))
+	return len(block), nil
+}
