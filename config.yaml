@@ -40,9 +40,9 @@ options:
     type: string
     default: ""
     description: |
-      The size to which the charm grows each unit's volume, such as 20G, even if it is full. Plan for
-      four times maxmemory. A volume never shrinks. Needs juju trust, and a storage class that allows
-      expansion. If empty, the volumes keep their size.
+      The size to which the charm grows each unit's volume, such as 20G, even if it is full. The status
+      says if it is too small for maxmemory. A volume never shrinks. Needs juju trust, and a storage
+      class that allows expansion. If empty, the volumes keep their size.
   maxmemory:
     type: string
     default: 60%
