@@ -320,7 +320,13 @@ CLIENT_BOUNDS = (CLIENT_BOUND_SETTING, REPLY_LIMIT_SETTING)
 """The pod agent derives these settings from the memory limit, unless ``redis-conf`` has them."""
 REPLICA_LIMIT = "client-output-buffer-limit slave"
 TENACITY_SETTING = "maxmemory-eviction-tenacity"
-MEMORY_SETTINGS = (REPLICA_LIMIT, TENACITY_SETTING, "activedefrag", "active-defrag-ignore-bytes")
+MEMORY_SETTINGS = (
+    REPLICA_LIMIT,
+    TENACITY_SETTING,
+    "activedefrag",
+    "active-defrag-ignore-bytes",
+    "auto-aof-rewrite-min-size",
+)
 """The pod agent sets these even without a memory limit, unless ``redis-conf`` has them."""
 
 # Sentinel.

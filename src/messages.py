@@ -30,6 +30,10 @@ VOLUME_FULL = "The volume is full: free up space, or raise the volume-size optio
 PRIMARY_VOLUME_FULL = (
     "Primary rejects writes, the volume of {unit} is full: free up space, or raise volume-size"
 )
+VOLUME_STOPS_GROWTH = (
+    "Redis rejects new data, the volume of {unit} is nearly full: delete data, or raise "
+    "volume-size"
+)
 HISTORY_FILLS_VOLUME = (
     "Primary rejects writes, old writes fill the volume of {unit}: scale to 3 units, or raise "
     "volume-size"

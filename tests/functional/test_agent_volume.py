@@ -37,6 +37,7 @@ MIB = 1 << 20
 VOLUME_BYTES = 64 * MIB
 FULL_BELOW = VOLUME_BYTES // c.FREE_SHARE
 EXITED = "Redis exited"
+EXTENDED = pytest.mark.extended
 
 
 def volume(node: Node) -> Path:
@@ -159,20 +160,12 @@ def test_primary_whose_file_system_aborts_is_replaced(form, persistence: str):
 def test_volumes_that_fill_up_together_serve_reads_until_keys_are_deleted(form):
     cluster = form()
     primary, nodes = cluster.primary_node, list(cluster.nodes.values())
-    client, value, keys = primary.client(), "x" * (MIB // 16), []
+    client, value, keys = primary.client(), "x" * (MIB // 16), [f"k{n}" for n in range(16)]
+    client.mset(dict.fromkeys(keys, value))
+    assert client.wait(2, 10_000) == 2
     for node in nodes:
-        fill(node, leaving=3 * FULL_BELOW)
-
-    def is_refused() -> bool:
-        try:
-            client.set(f"k{len(keys)}", value)
-        except redis.ResponseError as e:
-            assert str(e).startswith("NOREPLICAS")
-            return True
-        keys.append(f"k{len(keys)}")
-        return False
-
-    wait_until(is_refused, "writes are refused", interval_s=0.02)
+        fill(node, leaving=FULL_BELOW - MIB)
+    wait_until(lambda: write_guard(primary) == int(c.START_GUARD), "writes are refused")
     for node in nodes:
         wait_for_log(node, "volume: it is full")
         wait_until(lambda n=node: n.client().exists(*keys) == len(keys), "all keys can be read")
@@ -588,9 +581,9 @@ def test_history_stays_while_a_majority_would_lack_the_data(form, size: int):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("room", [FULL_BELOW * 7 // 2, VOLUME_BYTES], ids=["little", "plenty"])
+@pytest.mark.parametrize("room", [2 * FULL_BELOW, VOLUME_BYTES], ids=["little", "plenty"])
 def test_reads_go_on_while_many_keys_expire_on_full_volumes(form, room: int):
-    cluster = form()
+    cluster = form(2)  # Three units would replace their files, and hand over.
     primary, nodes = cluster.primary_node, list(cluster.nodes.values())
     client, keys, value = primary.client(), 8000, os.urandom(2 * FULL_BELOW).hex()
     client.set("kept", value)
@@ -600,7 +593,7 @@ def test_reads_go_on_while_many_keys_expire_on_full_volumes(form, room: int):
         for number in range(keys):
             batch.set(f"{number:01000}", 1, pxat=int(start_s * 1000) + number)
         batch.execute()
-    client.wait(2, 10_000)
+    client.wait(1, 10_000)
     for node in nodes:
         fill(node, leaving=FULL_BELOW - MIB)
 
@@ -623,3 +616,103 @@ def test_reads_go_on_while_many_keys_expire_on_full_volumes(form, room: int):
     wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted again")
     assert cluster.primary_node.client().get("kept") == value
     assert cluster.primary_node.redis.view().aof_enabled
+
+
+def is_growth_stopped(client: redis.Redis, key: object, value: bytes) -> bool:
+    try:
+        client.set(str(key), value)
+    except redis.OutOfMemoryError:
+        return True
+    return False
+
+
+def assert_no_rewrite_has_failed(cluster: RealCluster) -> None:
+    for node in cluster.nodes.values():
+        assert "No space left" not in node.log("redis") and EXITED not in node.log("redis")
+
+
+@pytest.mark.parametrize("policy", ["allkeys-lru", pytest.param("noeviction", marks=EXTENDED)])
+def test_growth_stops_without_evictions_and_resumes_after_deletes(form, policy: str):
+    cluster = form(1)
+    node, count = cluster.primary_node, 0
+    wait_until(lambda: write_guard(node) == 0, "the primary needs no replica")
+    client, value = node.client(), os.urandom(MIB // 4)
+    client.config_set("maxmemory-policy", policy)
+    while not is_growth_stopped(client, count, value):
+        count += 1
+        if shutil.disk_usage(volume(node)).free < VOLUME_BYTES // 4:
+            node.wait_for_check()
+    assert 2 * FULL_BELOW < shutil.disk_usage(volume(node)).free < VOLUME_BYTES // 5
+    assert client.dbsize() == count
+
+    for number in range(count // 2):
+        assert client.delete(str(number))
+    wait_until(lambda: not client.info()["lazyfree_pending_objects"], "the memory is freed")
+    used = client.info()["used_memory"]
+    wait_until(lambda: client.info()["maxmemory"] < used * 0.9, "maxmemory follows")
+    assert is_growth_stopped(client, "more", value), "no rewrite fits yet"
+
+    client.delete(*map(str, range(count - 10)))
+    wait_until(lambda: client.info()["maxmemory_policy"] == policy, "the policy is back")
+    wait_until(lambda: not is_growth_stopped(client, "more", value), "growth resumes")
+    wait_until(lambda: shutil.disk_usage(volume(node)).free > VOLUME_BYTES // 2, "space is freed")
+    assert (client.dbsize(), client.info()["evicted_keys"]) == (11, 0)
+    assert_no_rewrite_has_failed(cluster)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("size", [1, 3])
+def test_steady_data_of_30_percent_is_overwritten_without_an_error(form, size: int):
+    """Each rewrite takes so long that the writer could fill the volume meanwhile."""
+    cluster = form(size, mount=lambda node: mount_tmpfs(node, 4 * VOLUME_BYTES))
+    client, value = cluster.primary_node.client(), os.urandom(MIB // 8)
+    keys = 4 * VOLUME_BYTES * 30 // 100 // len(value)
+    wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted")
+    for node in cluster.nodes.values():
+        node.client().config_set("rdb-key-save-delay", 2000)
+    for number in range(6 * keys):
+        client.set(str(number % keys), value)
+        assert client.wait(size - 1, 10_000) == size - 1
+        time.sleep(0.001)  # At most 125 MB a second.
+    assert "writes are slowed" in "".join(node.log("redis") for node in cluster.nodes.values())
+    assert_no_rewrite_has_failed(cluster)
+
+
+@pytest.mark.extended
+def test_three_units_make_room_in_turn_for_data_that_no_rewrite_fits_beside(form):
+    cluster = form()
+    old, value = cluster.primary_node, os.urandom(MIB // 4)
+    client, keys = old.client(), VOLUME_BYTES // 2 // len(value)
+    with no_writes_lost(cluster):
+        number = 0
+        while shutil.disk_usage(volume(old)).free > VOLUME_BYTES * 0.22:
+            client.set(str(number % keys), value)
+            number += 1
+        wait_until(lambda: old.host not in cluster.named, "a replica with room is the primary")
+        for node in cluster.nodes.values():
+            wait_for_log(node, "written anew")
+    for node in cluster.nodes.values():
+        assert "growth is stopped" not in node.log("redis")
+    assert_no_rewrite_has_failed(cluster)
+
+
+@pytest.mark.extended
+def test_replicas_sync_data_whose_file_fits_although_its_memory_does_not(form):
+    cluster = form()
+    client = cluster.primary_node.client()
+    # The allocator rounds each value up by a quarter.
+    for number in range(VOLUME_BYTES * 3 // 4 // MIB):
+        client.set(str(number), os.urandom(MIB))
+        assert client.wait(2, 10_000) == 2
+    assert client.info()["used_memory_dataset"] > VOLUME_BYTES - 2 * FULL_BELOW
+    for node in cluster.replica_nodes:
+        node.kill("redis")
+    syncs = client.info()["sync_full"]
+    for node in cluster.replica_nodes:
+        node.start_redis()
+    for node in cluster.replica_nodes:
+        wait_for_eligibility(node)
+        assert node.client().dbsize() == client.dbsize()
+    measurements = cluster.primary_node.log("redis").count("the data is measured")
+    assert client.info()["sync_full"] <= syncs + 2 + measurements
+    assert_no_rewrite_has_failed(cluster)

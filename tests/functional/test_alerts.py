@@ -235,6 +235,10 @@ FAULTS: dict[str, Mapping[str, str]] = {
 """For each alert, the series that differ from normal operation after 30 minutes."""
 OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "a full volume": ("RedisCannotPersist", {series("redis_volume_full", "1"): after("0", "1")}),
+    "a volume that stops growth": (
+        "RedisCannotPersist",
+        {**FAULTS["RedisMemoryNearlyFull"], series("redis_volume_full", "1"): after("0", "1")},
+    ),
     "a rewrite that fails": (
         "RedisCannotPersist",
         {series("redis_aof_last_bgrewrite_status", "1"): after("1", "0")},

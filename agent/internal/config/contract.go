@@ -118,6 +118,8 @@ const (
 	NotWritten = 15000
 	// LacksVolumeSetting is "yes" while the volume is full or failing.
 	LacksVolumeSetting = "cluster-replica-no-failover"
+	// ShortOfRoomSetting is "yes" while the volume is so full that growth has stopped, or soon would.
+	ShortOfRoomSetting = "cluster-allow-reads-when-down"
 )
 
 // Constants for replication between a source and a standby application.
@@ -183,6 +185,8 @@ const (
 	DumpPort = 1 << 16
 	// ArchiverPort is the out-of-range port that the agent announces when it connects as a replica for continuous backup.
 	ArchiverPort = DumpPort + 1
+	// MeasurePort is that of a dump that is only measured.
+	MeasurePort = DumpPort + 2
 	// FirstValkeyFormat is the first RDB version that exists only in Valkey.
 	FirstValkeyFormat = 80
 

@@ -1,5 +1,5 @@
-// Package memory keeps Redis within its container's memory limit. Decide makes all decisions, without I/O, and a Watcher observes
-// and applies them. docs/contribute/design/memory.md explains the rules.
+// Package memory keeps Redis within its container's memory limit, and stops its growth when the volume asks for that. Decide makes
+// all decisions, without I/O, and a Watcher observes and applies them. docs/contribute/design/memory.md explains the rules.
 package memory
 
 import (
@@ -30,6 +30,7 @@ type Observation struct {
 	NodeAvailable int // free memory of the Kubernetes node; only measured if the container has no limit
 	FileBytes     int // size of the data files when Redis started
 
+	Volume   Volume
 	Option   config.MaxMemory
 	IsManual bool           // an operator has changed maxmemory with CONFIG SET
 	Redis    *topology.Info // nil while Redis does not reply
@@ -59,15 +60,17 @@ const (
 // State is what one decision passes on to the next. The zero value is the state of a Redis that has just started.
 type State struct {
 	Lowered    int // the maxmemory that replaces the configured one; 0 if none does
+	Stopped    int // the maxmemory that stops growth for the volume; 0 if it does not
 	Delay      Delay
 	HasHadData bool // Redis has been a primary with its data loaded, or a replica in sync
 
 	checkedAt, delayedAt     time.Time
-	used                     int  // at the last decision
-	isLoaded                 bool // Redis was not loading at its last reply
-	loadFits                 bool // at that reply, the progress of the load showed that the rest will fit
-	overhead                 int  // memory in use beyond used_memory and sockets, last measured without a fork
-	loweredAtUse             int  // memory use when maxmemory was last lowered
+	used                     int    // at the last decision
+	isLoaded                 bool   // Redis was not loading at its last reply
+	loadFits                 bool   // at that reply, the progress of the load showed that the rest will fit
+	overhead                 int    // memory in use beyond used_memory and sockets, last measured without a fork
+	loweredAtUse             int    // memory use when maxmemory was last lowered
+	formerPolicy             string // the maxmemory-policy to go back to once growth may resume
 	clients, reply, replicas bound
 	fork                     fork
 	failedForks              int // in a row, and for a unit
@@ -84,6 +87,7 @@ type fork struct {
 type Decision struct {
 	State
 	Settings Settings // zero if Redis has not replied
+	Policy   string   // a maxmemory-policy to set after them, or ""
 
 	EndsFork, EndsLoad bool
 	PausesWrites       bool // for a moment
@@ -113,7 +117,11 @@ func Decide(o *Observation, s State, now time.Time) Decision {
 			d.overhead = max(0, o.Used-o.Sockets-o.Redis.UsedMemory-o.Redis.ReusableMemory)
 		}
 		d.limitData(o, isUnshared)
+		d.stopGrowth(o)
 		d.Settings = d.settings(o, now)
+		if d.Stopped > 0 {
+			d.Settings.MaxMemory = min(d.Stopped, cmp.Or(d.Settings.MaxMemory, d.Stopped))
+		}
 		d.Purges = o.Limit > 0 && o.Used > o.high() && o.Fork == 0 && d.isLoaded
 	}
 	d.Pause = d.pause(o)
@@ -249,10 +257,12 @@ func (d *Decision) pause(o *Observation) time.Duration {
 		return time.Duration((o.critical()-o.Uncertain-o.Used)/mibPerSecond) * time.Second / mib
 	}
 	switch {
-	case o.Limit == 0:
-		return longest
 	case o.Fork != 0 && d.maySlow():
 		return shortest
+	case (o.Volume.StopsGrowth || d.isStoppingGrowth()) && o.Fork == 0 && d.isLoaded:
+		return near // Deletes must not bring the data below maxmemory, and a replica may be promoted.
+	case o.Limit == 0:
+		return longest
 	case o.Fork != 0 || !d.isLoaded || o.Redis != nil && o.Redis.Syncing:
 		return min(max(toFill(2048), shortest), usual)
 	case toFill(256) < usual:

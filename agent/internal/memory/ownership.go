@@ -12,6 +12,7 @@ import (
 
 const maxMemorySetting, backlogSetting, bufferSetting = "maxmemory", "repl-backlog-size", "client-output-buffer-limit"
 const syncDelaySetting, defragSetting, defragFromSetting = "repl-diskless-sync-delay", "activedefrag", "active-defrag-ignore-bytes"
+const rewriteFromSetting = "auto-aof-rewrite-min-size"
 
 // values returns the settings by their names in Redis, which include the client class if there is one.
 func (s Settings) values() map[string]string {
@@ -23,6 +24,7 @@ func (s Settings) values() map[string]string {
 		syncDelaySetting:           fmt.Sprint(s.SyncDelay),
 		defragSetting:              map[bool]string{true: "yes", false: "no"}[s.Defrag > 0],
 		defragFromSetting:          fmt.Sprint(cmp.Or(s.Defrag, 100*mib)), // Redis's default
+		rewriteFromSetting:         fmt.Sprint(map[bool]int{true: 64 * mib, false: 1 << 60}[s.Rewrites]),
 	}
 	if s.Clients > 0 {
 		values[config.ClientBoundSetting] = fmt.Sprint(s.Clients)

@@ -43,7 +43,7 @@ func Capacity(c *config.Cluster, maxMemory int) (int, error) {
 }
 
 func capacity(s status.Memory, option config.MaxMemory, maxMemory, limit int) int {
-	if s.IsLowered { // The cause, such as fragmentation, goes with the present data.
+	if s.IsLowered || s.StopsGrowth { // The cause, such as fragmentation, goes with the present data.
 		return option.For(limit)
 	}
 	return cmp.Or(maxMemory, limit)

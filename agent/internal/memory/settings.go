@@ -29,11 +29,12 @@ type Settings struct {
 	MaxMemory int
 	Tenacity  int
 	Backlog   int
-	Replicas  int // how far a replica may lag before it is disconnected; replicas share one buffer
-	Clients   int // the buffers of all clients together; 0 if the container has no limit
-	Reply     int // the replies of one client; likewise
-	Defrag    int // the fragmentation from which Redis defragments; 0 if it does not
-	SyncDelay int // seconds before a full sync
+	Replicas  int  // how far a replica may lag before it is disconnected; replicas share one buffer
+	Clients   int  // the buffers of all clients together; 0 if the container has no limit
+	Reply     int  // the replies of one client; likewise
+	Defrag    int  // the fragmentation from which Redis defragments; 0 if it does not
+	SyncDelay int  // seconds before a full sync
+	Rewrites  bool // Redis rewrites the AOF by itself
 }
 
 // bound is a size that rises at once, and falls after boundHold.
@@ -64,6 +65,7 @@ func (d *Decision) settings(o *Observation, now time.Time) Settings {
 	if d.Lowered > 0 {
 		s.Tenacity = highTenacity
 	}
+	s.Rewrites = o.Volume.AllowsRewrites
 	if tries := d.failedForks - triesBeforeBackoff; tries >= 0 {
 		s.SyncDelay = 15 << min(tries, 2)
 	}

@@ -46,7 +46,8 @@ type Watcher struct {
 	published   status.Memory
 	failures    errlog.Log
 
-	forked      chan struct{}
+	wake        chan struct{}
+	volume      atomic.Pointer[Volume]
 	hasOverflow atomic.Bool
 	isPausing   atomic.Bool
 	endedLoad   atomic.Pointer[endedLoad]
@@ -65,8 +66,9 @@ func NewWatcher(c *config.Cluster) (w *Watcher, lines []string) {
 		pause:     poll.Fast,
 		own:       map[string]*ownership{},
 		option:    c.MaxMemory,
-		forked:    make(chan struct{}, 1),
+		wake:      make(chan struct{}, 1),
 	}
+	w.volume.Store(&Volume{})
 	status.OfRedis.Update(func(s *status.Redis) { s.Memory = w.published })
 	values := startSettings(&Observation{Memory: image.ReadMemory(), FileBytes: w.fileBytes, Option: c.MaxMemory}).values()
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -84,10 +86,24 @@ func (w *Watcher) ReadLog(output string) {
 		w.hasOverflow.Store(true)
 	}
 	if strings.Contains(output, " started by pid ") {
-		select {
-		case w.forked <- struct{}{}:
-		default:
-		}
+		w.checkNow()
+	}
+}
+
+// FollowVolume receives each decision of the control loop. A nil Watcher ignores it.
+func (w *Watcher) FollowVolume(v Volume) {
+	if w == nil {
+		return
+	}
+	if old := w.volume.Swap(&v); old.StopsGrowth != v.StopsGrowth || old.AllowsRewrites != v.AllowsRewrites {
+		w.checkNow()
+	}
+}
+
+func (w *Watcher) checkNow() {
+	select {
+	case w.wake <- struct{}{}:
+	default:
 	}
 }
 
@@ -122,7 +138,7 @@ func (w *Watcher) Run(ctx context.Context, pid int, exited <-chan struct{}) {
 		select {
 		case <-exited:
 			return
-		case <-w.forked:
+		case <-w.wake:
 		case <-time.After(poll.Aligned(w.pause)):
 		}
 	}
@@ -137,7 +153,7 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 	}
 	text := batch.Info(ctx, "clients", string(node.Memory), string(node.Persistence), string(node.Replication))
 	pairs := batch.Do(ctx, "CONFIG", "GET", maxMemorySetting, backlogSetting, bufferSetting, config.ClientBoundSetting, config.TenacitySetting,
-		syncDelaySetting, defragSetting, defragFromSetting)
+		syncDelaySetting, defragSetting, defragFromSetting, rewriteFromSetting)
 	var err error
 	w.await(ctx, func() { _, err = batch.Exec(ctx) })
 	if text.Val() == "" || pairs.Val() == nil { // A refused purge, as during a load, is no reason to stop.
@@ -158,8 +174,15 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 			return err
 		}
 	}
+	if d.Policy != "" {
+		if w.await(ctx, func() { err = client.ConfigSet(ctx, "maxmemory-policy", d.Policy).Err() }); err != nil {
+			return fmt.Errorf("CONFIG SET maxmemory-policy: %w", err)
+		}
+	}
 	isFragmented := d.Lowered > 0 && info.FragmentedMemory > d.Lowered/4
-	w.publish(status.Memory{IsLowered: d.Lowered > 0, IsFragmented: isFragmented, IsManual: w.isManual, Delay: string(w.state.Delay)})
+	w.publish(status.Memory{
+		IsLowered: d.Lowered > 0, IsFragmented: isFragmented, IsManual: w.isManual, StopsGrowth: d.isStoppingGrowth(), Delay: string(w.state.Delay),
+	})
 	return nil
 }
 
@@ -208,12 +231,18 @@ func (w *Watcher) act(ctx context.Context, info *topology.Info) Decision {
 	if w.state.Lowered > 0 && d.Lowered == 0 {
 		slog.Info("memory: maxmemory is no longer lowered", "maxmemory", d.Settings.MaxMemory)
 	}
+	if was, is := w.state.isStoppingGrowth(), d.isStoppingGrowth(); is && !was {
+		slog.Warn("volume: it is nearly full, and no rewrite fits; growth is stopped")
+	} else if was && !is {
+		slog.Info("volume: growth is no longer stopped")
+	}
 	w.state, w.pause, w.purges = d.State, d.Pause, d.Purges
 	return d
 }
 
 func (w *Watcher) observe(info *topology.Info) *Observation {
 	o := &Observation{Memory: image.ReadMemory(), FileBytes: w.fileBytes, Option: w.option, IsManual: w.isManual, Redis: info}
+	o.Volume = *w.volume.Load()
 	o.IsForUnit = info != nil && info.ForksForUnit(w.cluster) && !w.cluster.StandbyEpoch.IsReadOnly()
 	if o.Limit == 0 {
 		o.NodeAvailable = image.NodeAvailableMemory()

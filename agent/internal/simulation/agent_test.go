@@ -23,6 +23,7 @@ type agent struct {
 	peers, primary *query
 	lastSentinel   topology.Sentinel
 	tickAt         instant
+	measuredBytes  int64
 
 	voter    quorum.Elector
 	election *task          // a slow call of voter.Observe
@@ -93,6 +94,7 @@ func (t *task) observe(a *agent) *control.Snapshot {
 	s := &control.Snapshot{Cluster: t.cluster, Process: a.process, Quorum: t.observeQuorum(a)}
 	s.Process.IsFailoverRefused = a.IsRefused.Load()
 	s.Volume.Space, s.Volume.MayStartEmpty = t.space(), t.mayStartEmpty
+	s.Volume.MeasuredBytes, a.measuredBytes = a.measuredBytes, 0
 	if a.peers.poll() {
 		s.Peers, a.peers = a.peers.result, nil
 	}
@@ -157,6 +159,8 @@ func (c container) Apply(_ context.Context, a control.Action) error {
 	case control.Log, control.ReportReady, control.NotifyCharm:
 	case control.StartPrimary, control.StartFencedPrimary, control.StartReplica, control.StartEmptyReplica:
 		return c.launch(a)
+	case control.MeasureData:
+		c.agent.measuredBytes = datasetBytes
 	case control.DiscardPermit:
 		c.mayStartEmpty = false
 	default:

@@ -90,6 +90,8 @@ func (r *redis) settings(names []any) (pairs []any) {
 			pairs = append(pairs, name, yesOrNo[r.servesStaleData])
 		case config.LacksVolumeSetting:
 			pairs = append(pairs, name, yesOrNo[r.lacksVolume])
+		case config.ShortOfRoomSetting:
+			pairs = append(pairs, name, yesOrNo[r.isShortOfRoom])
 		case config.CompressionSetting:
 			pairs = append(pairs, name, "yes")
 		default:
@@ -112,6 +114,8 @@ func (r *redis) set(name string, value any) {
 		r.hasAOF, r.rewrittenAt = value == "yes", r.now+r.copyTime
 	case config.LacksVolumeSetting:
 		r.lacksVolume = value == "yes"
+	case config.ShortOfRoomSetting:
+		r.isShortOfRoom = value == "yes"
 	case config.StaleDataSetting:
 		r.servesStaleData = true
 	default:

@@ -23,7 +23,7 @@ type redis struct {
 	greetedAt                            instant // by a Sentinel's hello
 	hasClients, hasAOF, servesStaleData  bool
 	writtenAtMS                          int    // config.WrittenAtSetting
-	lacksVolume                          bool   // config.LacksVolumeSetting
+	lacksVolume, isShortOfRoom           bool   // config.LacksVolumeSetting and ShortOfRoomSetting
 	appended                             *write // the latest data in any file, including the temporary one of a rewrite
 	appendedAt                           instant
 	subscriptions                        []*subscription
@@ -183,7 +183,7 @@ func (r *redis) state() topology.Redis {
 		IsStopping: count(r.subscriptions, func(s *subscription) bool { return s.channel == config.StoppingChannel }) > 0,
 		IsLocked:   r.isLocked(), IsHandingOver: r.isHandingOver(),
 	}
-	s.Priority, s.LacksVolume = r.priority, r.lacksVolume
+	s.Priority, s.LacksVolume, s.IsShortOfRoom = r.priority, r.lacksVolume, r.isShortOfRoom
 	if r.writtenAtMS > config.NotWritten {
 		s.WrittenAt = time.UnixMilli(int64(r.writtenAtMS))
 	}

@@ -24,8 +24,11 @@ func (p *Applier) applyToAOF(ctx context.Context, s *control.Snapshot, actions [
 		p.endSuspension()
 		p.endSuspension = nil
 	}
+	isReplacing := slices.ContainsFunc(actions, func(a control.Action) bool { return a.Kind == control.ReplaceAOF })
 	return slices.DeleteFunc(actions, func(a control.Action) bool {
 		switch a.Kind {
+		case control.SetPriority:
+			return isReplacing && a.Value == config.Eligible
 		case control.SuspendAOF:
 			p.record(a, p.suspendAOF(ctx, node.LocalRedis(s.Cluster)))
 		case control.ReplaceAOF:
@@ -68,10 +71,13 @@ func (p *Applier) replaceAOF(ctx context.Context, c *config.Cluster) error {
 	if len(others) > 0 {
 		return nil
 	}
+	if err := own.SetPriority(ctx, config.NotEligible); err != nil {
+		return err
+	}
 	peers := node.Survey(ctx, c, c.Peers, nil, &p.failures)
 	seen := peers.RedisAt(c.Host)
 	keepers, areEnough := control.Keepers(c, seen, peers)
-	if !seen.IsInSyncWith(seen.PrimaryHost) || seen.IsEligible() || !areEnough {
+	if !seen.IsInSyncWith(seen.PrimaryHost) || seen.IsEligible() || peers.RedisAt(seen.PrimaryHost).IsHandingOver || !areEnough {
 		return nil
 	}
 	if err := own.Set(ctx, "appendonly", "no"); err != nil {

@@ -27,6 +27,7 @@ type Applier struct {
 	endReplacement func() // set while this unit replaces its AOF
 	endSuspension  func() // set while the suspended AOF of this unit is current
 	candidacy      candidacy
+	slowing        query[error]
 }
 
 // ApplyAll applies the actions of one tick in order, and logs their results.
@@ -45,7 +46,11 @@ func (p *Applier) ApplyAll(ctx context.Context, s *control.Snapshot, actions []c
 			p.IsRefused.Store(false)
 			poll.Go(func() { p.requestFailover(ctx, s.Cluster, a) })
 		case control.HandOver:
-			poll.Go(func() { p.record(a, handover.Execute(ctx, s.Cluster, s.Cluster.Host)) })
+			poll.Go(func() { p.record(a, handover.Execute(ctx, s.Cluster, s.Cluster.Host, a.Hosts...)) })
+		case control.SlowWrites:
+			if p.record(a, p.slowing.take()); p.slowing.result == nil {
+				p.slowing.start(nil, func() error { return node.SlowWrites(ctx, s.Cluster, &s.Redis.Info) })
+			}
 		case control.CreateReserve, control.ReleaseReserve, control.RemoveSnapshot:
 			p.Pod.ChangeSpace(a)
 		case control.WithdrawReplica, control.OfferReplica, control.SendEpoch:

@@ -12,7 +12,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Other pods need two facts about this volume for topology.Rank. The agent keeps them in settings of the local Redis.
+// Other pods need facts about this volume, as for topology.Rank. The agent keeps them in settings of the local Redis.
 
 // candidacySettings returns the lines for redis.conf. Once Redis runs, the time of the files may no longer be that of the data:
 // it truncates an incomplete last command, and writes a snapshot out as an AOF.
@@ -64,6 +64,8 @@ func (p *Applier) PublishCandidacy(ctx context.Context, s *control.Snapshot) {
 		set(config.WrittenAtSetting, func() any { return config.NotWritten })
 	case lacks != r.LacksVolume:
 		set(config.LacksVolumeSetting, func() any { return map[bool]string{true: "yes", false: "no"}[lacks] })
+	case p.Memory.IsShortOfRoom() != r.IsShortOfRoom:
+		set(config.ShortOfRoomSetting, func() any { return map[bool]string{true: "no", false: "yes"}[r.IsShortOfRoom] })
 	case isDetached && r.WrittenAt.IsZero() && !r.HasLostData() && r.AOFEnabled:
 		set(config.WrittenAtSetting, func() any { return max(p.Pod.LastWrite().UnixMilli(), config.NotWritten) })
 	}

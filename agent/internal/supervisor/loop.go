@@ -49,6 +49,7 @@ type loop struct {
 	election     query[control.Quorum]
 	source       query[struct{}]
 	space        query[control.Space]
+	dump         query[int64]
 	lastSentinel topology.Sentinel
 	lastSpace    control.Space
 
@@ -73,6 +74,10 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	l.ApplyAll(ctx, snapshot, decision.Actions)
 
 	l.remember(decision.Memory, snapshot.Redis.IsMaster())
+	l.memoryWatcher.FollowVolume(memory.Volume{
+		StopsGrowth: l.memory.StopsGrowth(), AllowsRewrites: l.memory.AllowsAutoRewrites(),
+		FreeShare: float64(snapshot.Volume.FreeBytes) / float64(max(1, snapshot.Volume.SizeBytes)),
+	})
 	l.PublishCandidacy(ctx, snapshot)
 	l.queryOtherPods(ctx, snapshot, decision)
 	return decision.Pause

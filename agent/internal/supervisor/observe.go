@@ -87,6 +87,7 @@ func (l *loop) observeVolume() control.Volume {
 		MayStartEmpty: files.Exists(config.EmptyPrimaryPermit),
 		StandbyEpoch:  l.storedEpoch,
 		ErrorAt:       *l.writeErrorAt.Load(),
+		MeasuredBytes: l.dump.take(),
 		Space:         l.lastSpace,
 	}
 }
@@ -99,6 +100,8 @@ func (l *loop) measureSpace() control.Space {
 		FreeBytes:            free,
 		HasReserve:           l.reserve.Exists(),
 		FileBytes:            volume.AOFSize(),
+		BaseBytes:            files.Size(volume.AOFBase()),
+		RewrittenBytes:       volume.RewrittenBytes(),
 		HasAOF:               volume.HasAOF(),
 		SupersededSnapshotAt: volume.SupersededSnapshotTime(),
 	}

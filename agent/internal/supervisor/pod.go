@@ -13,6 +13,7 @@ import (
 	"pod-agent/internal/pod/status"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/replication"
 	"pod-agent/internal/util/files"
 )
 
@@ -42,6 +43,8 @@ func (l *loop) Apply(ctx context.Context, a control.Action) (err error) {
 		if err = own.TakeMasterRole(ctx); err == nil {
 			files.Discard(config.Snapshot) // Redis stored the received backup in this file, and the AOF needs the space.
 		}
+	case control.MeasureData:
+		l.measureData(ctx, a)
 	case control.StoreEpoch:
 		if err = volume.StoreStandbyEpoch(config.StandbyEpoch(a.Value)); err == nil {
 			l.storedEpoch = config.StandbyEpoch(a.Value)
@@ -99,6 +102,19 @@ func (l *loop) ChangeSpace(a control.Action) {
 		}
 		return l.measureSpace()
 	})
+}
+
+func (l *loop) measureData(ctx context.Context, a control.Action) {
+	if c := l.cluster; l.dump.result == nil {
+		l.dump.start(l.replied, func() int64 {
+			bytes, err := replication.Measure(ctx, c)
+			if l.record(a, err); err != nil {
+				return 0
+			}
+			slog.Info("volume: the data is measured", "bytes", bytes)
+			return bytes
+		})
+	}
 }
 
 func (*loop) RemoveData() error {

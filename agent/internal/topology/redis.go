@@ -33,8 +33,9 @@ type Redis struct {
 	IsVersion8      bool // its agent expects an eligible replica with two units too
 	HasDiskError    bool // Redis answers writes and PING with MISCONF
 
-	WrittenAt   time.Time // config.WrittenAtSetting; zero if it is not set
-	LacksVolume bool      // config.LacksVolumeSetting
+	WrittenAt     time.Time // config.WrittenAtSetting; zero if it is not set
+	LacksVolume   bool      // config.LacksVolumeSetting
+	IsShortOfRoom bool      // config.ShortOfRoomSetting
 
 	IsStopping       bool     // the pod is terminating
 	HasSuspendedAOF  bool     // the AOF was turned off behind a fence, so its files lack no acknowledged write

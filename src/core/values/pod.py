@@ -91,6 +91,8 @@ class MemoryReport(AgentReport):
     is_manual: bool = False
     """An operator has changed ``maxmemory`` with ``CONFIG SET``."""
     delay: SyncDelay | None = None
+    stops_growth: bool = False
+    """``maxmemory`` and ``maxmemory-policy`` are changed, because the volume is nearly full."""
 
 
 class Image(AgentReport):

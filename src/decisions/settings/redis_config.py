@@ -94,7 +94,11 @@ def _live(state: ClusterState) -> dict[str, str]:
     # Redis knows a module's settings only once the module is loaded.
     known = state.own_redis.settings if state.own_redis else {}
     extra = _conf_settings(state)
-    return wanted(state) | {s.name: s.value for s in extra if s.is_live and s.name in known}
+    live = wanted(state) | {s.name: s.value for s in extra if s.is_live and s.name in known}
+    if state.pod.memory.stops_growth:
+        # A policy that evicts would drain the data, and the pod agent will restore the former one.
+        live.pop("maxmemory-policy", None)
+    return live
 
 
 def due(state: ClusterState) -> dict[str, str]:

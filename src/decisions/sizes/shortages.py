@@ -25,6 +25,8 @@ CONTAINER = "container"
 """Like MEMORY, at a ``maxmemory`` that the pod agent has lowered."""
 FRAGMENTATION = "fragmentation"
 """Like CONTAINER, with fragmentation as a cause."""
+GROWTH = "growth"
+"""Like MEMORY, at a ``maxmemory`` that the pod agent has lowered for a nearly full volume."""
 _NEAR_LIMIT = 0.8
 """A share of ``maxmemory`` below the one at which the pod agent withdraws its report."""
 
@@ -42,6 +44,8 @@ def _own_shortage(state: ClusterState) -> str:
     if redis.fails_writes and state.config.persists and disk_space.full(state):
         return VOLUME
     report = state.pod.memory
+    if report.stops_growth:
+        return GROWTH
     if redis.is_full or state.pod.has_reached_maxmemory:
         if report.is_fragmented:
             return FRAGMENTATION
@@ -54,10 +58,11 @@ def memory_status(state: ClusterState) -> str | None:
     if redis is None or not redis.is_primary:
         return None
     cause = state.shortages.get(state.host)
-    if not (
-        redis.is_full or (cause in (MEMORY, CONTAINER, FRAGMENTATION) and _may_be_full(redis))
-    ):
+    is_reported = cause in (MEMORY, CONTAINER, FRAGMENTATION, GROWTH) and _may_be_full(redis)
+    if not (redis.is_full or is_reported):
         return None
+    if cause == GROWTH:
+        return messages.VOLUME_STOPS_GROWTH.format(unit=state.unit(state.host))
     if cause == FRAGMENTATION and memory.survives_restart(state):
         return messages.FRAGMENTED_FULL.format(unit=state.unit(state.host))
     if cause in (CONTAINER, FRAGMENTATION):

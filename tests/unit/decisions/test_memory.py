@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 import constants as c
 import messages
+from core.state import ClusterState
 from core.values.pod import MemoryReport, SyncDelay
 from decisions import health, plan
 from decisions.settings import redis_config
@@ -73,6 +74,32 @@ def test_writes_refused_at_a_lowered_maxmemory_name_the_cause(is_fragmented: boo
     (published,) = written(plan.next_steps(state), c.SHORTAGE_KEY)
     leader = with_redis(replace(LEADER, shortages={H0: published}), h0=full)
     assert next(status.app_statuses(leader)) == ops.BlockedStatus(text)
+
+
+def test_stopped_growth_names_the_volume():
+    full = replace(PRIMARY.redis[H0], is_full=True)
+    state = with_redis(PRIMARY, h0=full).with_pod(memory=MemoryReport(stops_growth=True))
+    (published,) = written(plan.next_steps(state), c.SHORTAGE_KEY)
+    leader = with_redis(replace(LEADER, shortages={H0: published}), h0=full)
+    text = messages.VOLUME_STOPS_GROWTH.format(unit="redis-k8s/0")
+    assert next(status.app_statuses(leader)) == ops.BlockedStatus(text)
+
+
+@pytest.mark.parametrize("option", ["allkeys-lru", "allkeys-lfu", "noeviction"])
+def test_policy_waits_until_growth_resumes(option: str):
+    def cache(live: str, applied: dict[str, str], *, is_stopped: bool) -> ClusterState:
+        redis = replace(PRIMARY.redis[H0], settings={**PRIMARY.redis[H0].settings, name: live})
+        state = with_redis(PRIMARY, h0=redis).with_pod(
+            memory=MemoryReport(stops_growth=is_stopped)
+        )
+        config = replace(state.config, settings=((name, option),))
+        return replace(state, config=config, applied_settings=applied)
+
+    name, former = "maxmemory-policy", "allkeys-lru"
+    stopped = cache("noeviction", {name: former}, is_stopped=True)
+    assert (redis_config.due(stopped), redis_config.manual_change_status(stopped)) == ({}, None)
+    resumed = cache(former, redis_config.applied(stopped), is_stopped=False)
+    assert redis_config.due(resumed) == ({} if option == former else {name: option})
 
 
 @pytest.mark.parametrize(

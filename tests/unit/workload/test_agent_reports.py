@@ -91,11 +91,12 @@ def test_hostile_part_of_status_is_left_out(part: dict, caplog: pytest.LogCaptur
 
 def test_redis_status_is_decoded():
     memory = {"isLowered": True, "isFragmented": True, "isManual": True, "delay": "fork"}
+    memory["stopsGrowth"] = True
     found = {"damage": DAMAGE, "replicaOf": REPLICA_OF, "memory": memory, "isAtMaxMemory": True}
     assert agent_reports.redis_status(json.dumps(found)) == agent_reports.RedisStatus(
         damage=AofDamage(1, 2, "a.aof", "bad"),
         undone_replicaof=UndoneReplicaOf(3600, "[::1]:6379", copied=True),
-        memory=MemoryReport(True, True, True, SyncDelay.FORK),
+        memory=MemoryReport(True, True, True, SyncDelay.FORK, stops_growth=True),
         is_at_maxmemory=True,
     )
 

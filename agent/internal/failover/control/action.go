@@ -52,6 +52,7 @@ const (
 	ServeStaleData     Kind = "turn on replica-serve-stale-data"
 	EnableAOF          Kind = "turn on the append-only file"
 	RewriteAOF         Kind = "rewrite the append-only file"
+	MeasureData        Kind = "measure the data"             // by a dump that is not stored; the result is Volume.MeasuredBytes
 	SuspendAOF         Kind = "suspend the append-only file" // turns it off, and keeps the files
 	ReplaceAOF         Kind = "replace the append-only file" // turns it off, and deletes the files, if it is this unit's turn
 	DisableSocketLoad  Kind = "turn off repl-diskless-load"
@@ -73,8 +74,9 @@ const (
 
 // Requests to other pods. They run in the background, and none of them lowers a fence.
 const (
-	RequestFailover Kind = "request a failover"         // from the Sentinels of Hosts, until one accepts
-	HandOver        Kind = "hand over to a replica"     // package handover; it puts the fence back as it was
+	RequestFailover Kind = "request a failover"     // from the Sentinels of Hosts, until one accepts
+	HandOver        Kind = "hand over to a replica" // one of Hosts, if any; it puts the fence back as it was
+	SlowWrites      Kind = "slow the writes of the primary"
 	WithdrawReplica Kind = "make a replica ineligible"  // Host
 	OfferReplica    Kind = "make a replica eligible"    // Host
 	SendEpoch       Kind = "send the term to a replica" // Value to Host

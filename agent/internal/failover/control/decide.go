@@ -10,6 +10,7 @@
 //	request.go   how a failover is requested
 //	sync.go      how a full sync is made faster
 //	volume.go    what a full or failing volume changes in these
+//	rewrite.go   when the AOF is rewritten, and when growth stops
 //	history.go   how a volume that its AOF has filled recovers
 //
 // election.go, standby.go, restore.go, external.go, yield.go, pair.go and maxmemory.go add the rules of one feature each.

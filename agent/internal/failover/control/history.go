@@ -64,9 +64,16 @@ func (t *tick) isStillFenced(host string) bool {
 }
 
 func (t *tick) mayReplaceAOF() bool {
-	r := &t.Redis
-	isIdle := r.IsReplica() && t.Cluster.IsUnit(r.PrimaryHost) && !r.IsEligible() && !t.Process.IsStopping && t.Cluster.IsPlanned()
-	if !isIdle || !t.needsReplacement(r.DatasetMemory) || r.AOFEnabled && !t.lacksVolume() {
+	v, r, size := t.Volume, &t.Redis, t.dataBytes()
+	isIdle := r.IsReplica() && t.Cluster.IsUnit(r.PrimaryHost) && !t.Process.IsStopping && t.Cluster.IsPlanned()
+	after := v.FreeBytes + v.FileBytes - size
+	isWorthIt := v.FreeBytes < v.SizeBytes/3 && after >= max(v.FreeBytes+v.SizeBytes/8, v.SizeBytes/4+t.fullBelow())
+	if !r.AOFEnabled || t.lacksVolume() {
+		isWorthIt = !r.IsEligible() && (!r.AOFEnabled || after > 2*t.fullBelow())
+	} else if t.since(t.Memory.volume.rewrite.rewritingAt) < rewriteGrace {
+		return false
+	}
+	if !isIdle || !isWorthIt || !t.needsReplacement(size) || t.needsMeasurement() {
 		return false
 	}
 	peers := t.peers()
@@ -74,20 +81,13 @@ func (t *tick) mayReplaceAOF() bool {
 		return false
 	}
 	_, areEnough := Keepers(t.Cluster, r, peers)
-	return areEnough
+	return areEnough && !peers.RedisAt(r.PrimaryHost).IsHandingOver
 }
 
-// needsReplacement reports whether data of that size fits on the volume only in place of the files that are there. Data often
-// takes less space in a file than in memory, so this also takes a volume that is full, or has lately failed.
-func (t *tick) needsReplacement(datasetMemory int) bool {
-	v := t.Volume
-	isBlocked := t.lacksVolume() || t.since(t.Memory.volume.failedAt) < 2*maxVolumeRetry
-	fitsAlone := int64(datasetMemory)+2*t.fullBelow() < v.FreeBytes+v.FileBytes
-	return len(t.Cluster.Peers) > 1 && t.fullBelow() > 0 && isBlocked && fitsAlone && !t.rewriteFits(datasetMemory)
-}
-
-func (t *tick) rewriteFits(datasetMemory int) bool {
-	return int64(datasetMemory)+t.fullBelow() < t.Volume.FreeBytes || t.rewriteFreesSpace(t.Volume.FileBytes, datasetMemory)
+// needsReplacement reports whether an AOF of that size fits on the volume only in place of the files that are there.
+func (t *tick) needsReplacement(size int64) bool {
+	fitsAlone := size+t.fullBelow() < t.Volume.FreeBytes+t.Volume.FileBytes
+	return len(t.Cluster.Peers) > 1 && t.fullBelow() > 0 && fitsAlone && !t.rewriteFits(size)
 }
 
 // Keepers returns the other units that have the current data on their volumes, and whether the replica own may delete its files.
@@ -146,23 +146,23 @@ func (t *tick) mustSuspendAOF() bool {
 func (t *tick) holdsAOF() bool {
 	r, m := &t.Redis, &t.Memory.history
 	switch {
-	case t.rewriteFits(r.DatasetMemory):
+	case t.fullBelow() == 0 || t.rewriteFits(t.dataBytes()):
 		return false
 	case m.fencedHost == t.Cluster.Host:
-		if !t.lacksVolume() {
+		if !t.lacksVolume() && !t.needsMeasurement() {
 			t.restart("there is room again, but only to continue the append-only file")
 		}
-		return true
 	case !r.IsReplica():
 		return false
-	case t.needsReplacement(r.DatasetMemory):
-		return true
-	case m.isSuspended:
-		if primary := t.primary(); primary != nil && primary.IsPrimary() && !primary.IsFenced() {
+	case t.needsMeasurement() || t.needsReplacement(t.dataBytes()):
+	case t.since(m.triedAt) < minVolumeRetry: // The space of the deleted files may not count as free yet.
+	case !m.isSuspended && r.Link != topology.LinkUp:
+		return false
+	default:
+		if primary := t.primary(); primary != nil && primary.IsPrimary() && !(m.isSuspended && primary.IsFenced()) {
 			t.Memory.volume.hasJustFailed = true
 			t.restart("this replica cannot write to its volume")
 		}
-		return true
 	}
-	return false
+	return true
 }

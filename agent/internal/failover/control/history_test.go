@@ -12,6 +12,7 @@ import (
 func fullOfHistory(t *testing.T, primary string) *unit {
 	u := withFree(t, primary, 31*mib)
 	u.Volume.FileBytes, u.Redis.AOFBytes, u.Redis.DatasetMemory = 970*mib, 970*mib, 300*mib
+	u.noteMeasurement(300)
 	for _, each := range []*topology.Redis{&u.Redis, &u.others.Redis[0], &u.others.Redis[1]} {
 		if each.LacksVolume = true; each.IsPrimary() {
 			each.Guard = config.StartGuard
@@ -47,8 +48,9 @@ func TestAOFIsReplacedOnlyWhileAMajorityKeepsTheData(t *testing.T) {
 		"the primary has no AOF":     {func(u *unit) { u.others.Redis[0].AOFEnabled = false }, false},
 		"only another has restarted": {func(u *unit) { suspend(&u.Redis); u.others.Redis[1].AOFEnabled = false }, false},
 		"there are two units":        {func(u *unit) { u.Cluster.Peers = []string{a, b} }, false},
-		"the data does not fit":      {func(u *unit) { u.Redis.DatasetMemory = 940 * mib }, false},
-		"the volume is not full":     {func(u *unit) { u.Volume.FreeBytes = 32 * mib }, false},
+		"the data does not fit":      {func(u *unit) { u.Redis.DatasetMemory = 940 * mib; u.noteMeasurement(940) }, false},
+		"a rewrite fits":             {func(u *unit) { u.Volume.FreeBytes = 333 * mib }, false},
+		"a handover runs":            {func(u *unit) { u.others.Redis[0].IsHandingOver = true }, false},
 		"it is still eligible":       {func(u *unit) { u.Redis.Priority = config.Eligible }, false},
 		"it is not in sync":          {func(u *unit) { u.Redis.Link = topology.LinkDown }, false},
 		"another is down":            {func(u *unit) { u.others.Redis[1] = topology.Redis{Host: c} }, false},

@@ -21,7 +21,8 @@ func (t *tick) watchMaxMemory() {
 		m.refusedAt = t.now
 	}
 	m.errors = r.OOMErrors
-	if isNearLimit := r.MaxMemory > 0 && r.UsedMemory >= r.MaxMemory/10*9; !isNearLimit || !r.IsPrimary() {
+	isForVolume := t.since(t.Memory.volume.rewrite.stoppedAt) < rewriteGrace // Package memory reports that itself.
+	if isNearLimit := r.MaxMemory > 0 && r.UsedMemory >= r.MaxMemory/10*9; !isNearLimit || !r.IsPrimary() || isForVolume {
 		m.refusedAt = time.Time{}
 	}
 	isFull := t.since(m.refusedAt) < oomHold

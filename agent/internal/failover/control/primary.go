@@ -45,8 +45,8 @@ func (t *tick) supervisePrimary() (isReady bool) {
 		t.again(soon)
 		return isReady
 	}
-	if isInCharge && r.IsFenced() {
-		t.handOverIfVolumeLacks()
+	if isInCharge {
+		t.handOverForRoom()
 	}
 	if isInCharge && r.IsFenceRequested && m.Reasons == VolumeFails && t.isPersisted() && t.isUndisputed() {
 		t.fenceIfRequested() // A standby is one way to leave a full volume.

@@ -45,16 +45,18 @@ type Volume struct {
 	MayStartEmpty bool          // the charm allows this unit to be the primary without data
 	StandbyEpoch  config.StandbyEpoch
 	ErrorAt       time.Time // when Redis last logged a failed write
+	MeasuredBytes int64     // the result of MeasureData, in one snapshot
 	Space
 }
 
 // Space is the room on the volume. It is zero while unknown.
 type Space struct {
-	SizeBytes, FreeBytes int64
-	HasReserve           bool // config.ReserveFile occupies its space
-	HasAOF               bool
-	FileBytes            int64     // the size of the AOF, also while it is turned off
-	SupersededSnapshotAt time.Time // when dump.rdb was written, if that was before the last rewrite of the AOF
+	SizeBytes, FreeBytes      int64
+	HasReserve                bool // config.ReserveFile occupies its space
+	HasAOF                    bool
+	FileBytes                 int64     // the size of the AOF, also while it is turned off
+	BaseBytes, RewrittenBytes int64     // of its base file, and of the next one during a rewrite
+	SupersededSnapshotAt      time.Time // when dump.rdb was written, if that was before the last rewrite of the AOF
 }
 
 // Upstream describes the primary that the local Redis would sync from.

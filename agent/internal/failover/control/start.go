@@ -163,8 +163,8 @@ func (t *tick) startAsReplica(host string, peers *topology.Survey) {
 	canSync := upstream.AcceptsReplicas && primary.SyncState() == topology.HasData
 	// Redis cannot skip a snapshot unless that is deleted, and it would be the only copy on this volume.
 	isLarge := t.Volume.IsLarge || t.hasLargeDataset(primary) && data != topology.Snapshot
-	syncFreesSpace := canSync && t.rewriteFreesSpace(t.Volume.AOFBytes, primary.DatasetMemory)
-	needsSocket := canSync && (t.needsReplacement(primary.DatasetMemory) || t.cacheLacksFile(primary))
+	syncFreesSpace := canSync && t.rewriteFreesSpace(t.Volume.AOFBytes, mostDataBytes(primary))
+	needsSocket := canSync && (t.needsReplacement(mostDataBytes(primary)) || t.cacheLacksFile(primary))
 	switch {
 	case data == topology.Incompatible && (upstream.IsUnreadable || !upstream.AcceptsReplicas):
 		t.emit(Action{Kind: ReportUnreadable})

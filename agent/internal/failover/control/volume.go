@@ -12,7 +12,10 @@ import (
 // and hands over. As a replica it is not eligible. With persistence off, only a full sync needs the volume.
 //
 //	free space is below                     and then
-//	two new AOFs, twice config.FullBelow    the AOF is rewritten, if that frees space
+//	two new AOFs, or half of the old one    the AOF is rewritten, if that frees space
+//	a third, and no rewrite fits            a replica replaces its AOF, if that frees space
+//	two ninths, and no rewrite fits         a primary hands over to a replica that has a quarter free
+//	a fifth, and no rewrite fits            a primary refuses what adds data
 //	config.FullBelow                        the unit lacks its volume
 //	an eighth of that                       the reserve file is deleted; without one, a replica stops before a write fails
 //
@@ -24,8 +27,8 @@ const (
 	volumeHandoverDelay = 2500 * time.Millisecond
 	// After Redis has failed to write, the unit lacks its volume for a pause that doubles with each failure, within these limits.
 	minVolumeRetry, maxVolumeRetry = 5 * time.Second, 5 * time.Minute
-	// Redis deletes the old AOF in the background, so the space may become free after the rewrite has ended.
-	rewriteGrace = time.Second
+	// A burst of writes may begin right after a tick, and this many bytes a second must not take the room for a rewrite or fill the volume.
+	burstRate = 256 << 20
 )
 
 type volumeMemory struct {
@@ -36,9 +39,9 @@ type volumeMemory struct {
 	freeBytes     int64 // at measuredAt
 	measuredAt    time.Time
 	lacking       stopwatch
-	keepsCopy     stopwatch     // a replica without persistence waits for its turn to drop its data
-	rewritingAt   time.Time     // when an AOF rewrite was last running or about to start
-	rewritePause  time.Duration // before the next rewrite, if the last one has not freed the space
+	keepsCopy     stopwatch // a replica without persistence waits for its turn to drop its data
+	soughtRoomAt  time.Time // when the primary last looked for a replica with room
+	rewrite       rewriteMemory
 }
 
 // watchVolume keeps the reserve, and remembers how the volume has changed.
@@ -58,7 +61,8 @@ func (t *tick) watchVolume() {
 		t.emit(Action{Kind: NotifyCharm}.info("volume: it is used again", "free_bytes", v.FreeBytes))
 	}
 	m.lacking.measure(t.lacksVolume(), t.now)
-	t.reclaimSpace()
+	t.watchRewrites()
+	t.removeSnapshot()
 	t.watchHistory()
 
 	room := v.FreeBytes - t.fullBelow()
@@ -70,56 +74,42 @@ func (t *tick) watchVolume() {
 	case !v.HasReserve && room >= t.fullBelow():
 		t.emit(Action{Kind: CreateReserve, Value: int(t.fullBelow() / 2)})
 	}
-	// Look again well before the volume is full. An AOF rewrite writes at the speed of the disk.
-	if used := m.freeBytes - v.FreeBytes; room >= 0 && r.AOFRewriting && room < int64(r.UsedMemory) {
+	// Look again well before the next limit. An AOF rewrite writes at the speed of the disk.
+	if room >= 0 && r.AOFRewriting && room < int64(r.UsedMemory) {
 		t.again(urgent)
-	} else if used > 0 {
+	} else if room >= 0 && !m.rewrite.stopsGrowth {
+		slack, shortest := room, soon
+		if spare := t.spareBeside(t.dataBytes()); spare > 0 {
+			slack = max(0, spare-2*t.fullBelow())
+		}
+		if r.HasFork() {
+			shortest = urgent
+		}
+		t.again(max(shortest, time.Duration(min(float64(slack)/burstRate, 60)*float64(time.Second))))
+	}
+	if v.FreeBytes > v.stopBelow() {
+		room = v.FreeBytes - v.stopBelow()
+	}
+	if used := m.freeBytes - v.FreeBytes; used > 0 {
 		left := t.since(m.measuredAt).Seconds() * float64(room) / float64(used)
 		t.again(max(urgent, time.Duration(min(left/4, 60)*float64(time.Second))))
 	}
 	m.freeBytes, m.measuredAt = v.FreeBytes, t.now
 }
 
-// reclaimSpace removes what the volume no longer needs: the snapshot of a full sync, and the history in the AOF. Redis itself
-// keeps the first for ever, and rewrites the second only once it has doubled, however little data is left.
-func (t *tick) reclaimSpace() {
-	v, m, r := t.Volume, &t.Memory.volume, &t.Redis
-	if t.fullBelow() == 0 {
-		return
-	}
-	if !r.HasCompleteAOF() {
-		m.rewritingAt = t.now
-	}
-	newBytes := int64(min(r.AOFBytes, r.DatasetMemory))
-	isShort := v.FreeBytes < newBytes+2*t.fullBelow()
-	// Writes go on during a rewrite, and the first may be ended for lack of memory.
-	isTight := v.FreeBytes < 2*newBytes+2*t.fullBelow()
-	// If the last rewrite has not failed, and the file has grown since, the next need not wait.
-	if r.LastAOFRewrite != topology.WriteFailed && int64(r.AOFBytes-r.AOFBaseBytes) >= t.fullBelow() {
-		m.rewritePause = min(m.rewritePause, rewriteGrace)
-	}
+// removeSnapshot deletes a dump.rdb that is older than the AOF. Redis itself keeps that of a full sync for ever.
+func (t *tick) removeSnapshot() {
+	v, r := t.Volume, &t.Redis
+	isShort := v.FreeBytes < t.dataBytes()+2*t.fullBelow()
 	hasData := r.SyncState() == topology.HasData && r.AOFEnabled
 	// The temporary file of a fork makes space short only for a moment.
-	isIdle := hasData && !r.Saving && t.since(m.rewritingAt) >= rewriteGrace
+	isIdle := hasData && !r.Saving && t.since(t.Memory.volume.rewrite.rewritingAt) >= rewriteGrace
 	switch {
-	case v.SupersededSnapshotAt.IsZero():
+	case t.fullBelow() == 0 || v.SupersededSnapshotAt.IsZero():
 	case hasData && t.isFromSync(v.SupersededSnapshotAt):
 		t.emit(Action{Kind: RemoveSnapshot}.info("volume: a full sync's dump.rdb is deleted, since the AOF supersedes it"))
 	case isShort && (isIdle || v.Data == topology.AOF):
 		t.emit(Action{Kind: RemoveSnapshot}.warn("volume: an old dump.rdb is deleted to free space", "free_bytes", v.FreeBytes))
-	}
-	switch {
-	case !r.HasCompleteAOF():
-	case !isTight || !t.rewriteFreesSpace(int64(r.AOFBytes), r.DatasetMemory):
-		m.rewritePause = 0
-	case !hasData || r.Saving || r.IsLocked:
-	case r.HasDiskError:
-		// The writes that Redis could not append would be in the new AOF twice.
-	case v.FreeBytes >= t.fullBelow() && v.FreeBytes-int64(r.DatasetMemory) < t.fullBelow():
-		// The rewrite itself would fill the volume, and a primary would refuse writes.
-	case t.since(m.rewritingAt) >= m.rewritePause:
-		m.rewritingAt, m.rewritePause = t.now, nextVolumeRetry(m.rewritePause)
-		t.do(Action{Kind: RewriteAOF}.info("volume: the append-only file is rewritten to free space", "free_bytes", v.FreeBytes))
 	}
 }
 
@@ -129,13 +119,6 @@ func (t *tick) isFromSync(writtenAt time.Time) bool {
 	lastSave := int64(t.Redis.LastSave)
 	hasSaved := lastSave > t.Process.Started.Unix()+1 // Until its first save, Redis reports the second in which it started.
 	return !t.Redis.IsMaster() && writtenAt.After(t.Process.Started) && (!hasSaved || writtenAt.Unix() > lastSave)
-}
-
-// rewriteFreesSpace reports whether a new AOF fits beside the old one, and is so much smaller that it is worth a fork. The size
-// of the data in memory stands for the size of the new file, which is usually less.
-func (t *tick) rewriteFreesSpace(aofBytes int64, datasetMemory int) bool {
-	newBytes := int64(datasetMemory)
-	return newBytes < t.Volume.FreeBytes && aofBytes-newBytes >= max(t.fullBelow(), newBytes/4)
 }
 
 func nextVolumeRetry(pause time.Duration) time.Duration {
@@ -180,16 +163,36 @@ func (t *tick) cacheLacksFile(primary *topology.Redis) bool {
 	return !t.Cluster.Persists() && v.Data == topology.NoData && (isTooSmall || t.since(v.ErrorAt) < 2*maxVolumeRetry)
 }
 
-// handOverIfVolumeLacks moves the primary role to an eligible replica.
-func (t *tick) handOverIfVolumeLacks() {
+// handOverForRoom moves the primary role to an eligible replica: any if the volume is full, and before that one that has room.
+func (t *tick) handOverForRoom() {
 	c, r, m := t.Cluster, &t.Redis, &t.Memory
 	isTarget := func(each topology.KnownNode) bool { return each.Priority == config.Eligible && each.IsUp() }
-	isDue := t.lacksVolume() && t.since(m.volume.lacking.since) >= volumeHandoverDelay && t.since(m.requestedAt) >= FailoverRetry
-	// Sentinel itself replaces a primary that answers MISCONF.
-	if isDue && !r.AOFRewriting && !t.Process.IsStopping && t.Sentinel.IsSteady(c.Host) && slices.ContainsFunc(t.Sentinel.Replicas, isTarget) {
-		m.requestedAt = t.now
-		t.do(Action{Kind: HandOver}.info("volume: a replica has become the primary"))
+	isPossible := !r.AOFRewriting && !t.Process.IsStopping && t.Sentinel.IsSteady(c.Host) && slices.ContainsFunc(t.Sentinel.Replicas, isTarget)
+	a := Action{Kind: HandOver}.info("volume: a replica has become the primary")
+	switch {
+	case !isPossible || t.since(m.requestedAt) < FailoverRetry:
+		return
+	case t.lacksVolume():
+		// Sentinel itself replaces a primary that answers MISCONF.
+		if !r.IsFenced() || t.since(m.volume.lacking.since) < volumeHandoverDelay {
+			return
+		}
+	case !m.IsShortOfRoom() || t.Volume.FreeBytes >= t.Volume.SizeBytes/9*2 || t.needsMeasurement():
+		return
+	case t.since(m.volume.soughtRoomAt) < time.Second || t.peers() == nil:
+		return
+	default:
+		for _, other := range t.peers().Redis {
+			if other.IsInSyncWith(c.Host) && other.IsEligible() && !other.IsShortOfRoom && !other.AOFRewriting {
+				a.Hosts = append(a.Hosts, other.Host)
+			}
+		}
+		if m.volume.soughtRoomAt = t.now; a.Hosts == nil {
+			return
+		}
 	}
+	m.requestedAt = t.now
+	t.do(a)
 }
 
 // stopIfVolumeFails stops a replica that cannot store the data of its primary, and reports whether it does. Redis would crash at
@@ -197,7 +200,7 @@ func (t *tick) handOverIfVolumeLacks() {
 func (t *tick) stopIfVolumeFails() (isStopping bool) {
 	v, isLinked := t.Volume, t.Redis.Link == topology.LinkUp
 	awaitsSync := !isLinked || !t.Memory.HasServed && !t.isPersisted()
-	if isLinked && !v.HasReserve && t.isVolumeExhausted() && t.since(t.Memory.volume.rewritingAt) >= rewriteGrace {
+	if isLinked && !v.HasReserve && t.isVolumeExhausted() && t.since(t.Memory.volume.rewrite.rewritingAt) >= rewriteGrace {
 		// While no writes arrive, this replica can serve reads.
 		primary := t.primary()
 		isStopping = primary != nil && primary.IsPrimary() && (!primary.IsFenced() || primary.ReplicatesSource)

@@ -217,7 +217,7 @@ func TestAOFIsRewrittenBeforeTheVolumeIsFullIfThatHelps(t *testing.T) {
 		want   []Kind
 	}{
 		"it helps":            {func(*unit) {}, []Kind{RewriteAOF}},
-		"there is room":       {func(u *unit) { u.Volume.FreeBytes = 264 * mib }, nil},
+		"there is room":       {func(u *unit) { u.Volume.FreeBytes = 400 * mib }, nil},
 		"it would not fit":    {func(u *unit) { u.Volume.FreeBytes = 100 * mib }, nil},
 		"it would fill it up": {func(u *unit) { u.Volume.FreeBytes = 131 * mib }, nil},
 		"it is full anyway": {
@@ -229,8 +229,7 @@ func TestAOFIsRewrittenBeforeTheVolumeIsFullIfThatHelps(t *testing.T) {
 		"a write has failed":   {func(u *unit) { u.Redis.HasDiskError = true }, []Kind{SetGuard}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			u := withFree(t, a, 263*mib)
-			u.Redis.DatasetMemory, u.Redis.AOFBytes = 100*mib, 800*mib
+			u := withData(t, a, 100, 800)
 			each.change(u)
 			u.expect(each.want...)
 		})
@@ -249,8 +248,8 @@ func TestRewriteThatFreesNothingIsRepeatedLaterEachTime(t *testing.T) {
 }
 
 func TestRewriteThatWasEndedIsRepeatedSoon(t *testing.T) {
-	u := withFree(t, a, 250*mib)
-	u.Redis.DatasetMemory, u.Redis.AOFBaseBytes, u.Redis.AOFBytes = 100*mib, 100*mib, 200*mib
+	u := withData(t, a, 100, 200)
+	u.Volume.FreeBytes, u.Redis.AOFBaseBytes = 250*mib, 100*mib
 	for range 3 {
 		u.expect(RewriteAOF)
 		u.now = u.now.Add(rewriteGrace)

@@ -49,10 +49,11 @@ type UndoneReplicaOf struct {
 
 // Memory says what the agent does to keep Redis within the memory limit.
 type Memory struct {
-	IsLowered    bool   `json:"isLowered"`      // maxmemory is below the configured value
-	IsFragmented bool   `json:"isFragmented"`   // fragmentation is a cause of that
-	IsManual     bool   `json:"isManual"`       // an operator has changed maxmemory with CONFIG SET
-	Delay        string `json:"delay,omitzero"` // a memory.Delay
+	IsLowered    bool   `json:"isLowered"`            // maxmemory is below the configured value
+	IsFragmented bool   `json:"isFragmented"`         // fragmentation is a cause of that
+	IsManual     bool   `json:"isManual"`             // an operator has changed maxmemory with CONFIG SET
+	StopsGrowth  bool   `json:"stopsGrowth,omitzero"` // maxmemory and maxmemory-policy are changed, because the volume is nearly full
+	Delay        string `json:"delay,omitzero"`       // a memory.Delay
 }
 
 // Sentinel is the status that the Redis user writes in the container "sentinel".

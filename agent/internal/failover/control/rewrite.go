@@ -1,0 +1,218 @@
+package control
+
+import (
+	"time"
+
+	"pod-agent/internal/topology"
+)
+
+// Only a rewrite shortens the AOF, and it needs room for the data beside the old file. These rules rewrite while that fits. Once
+// it does not, they stop growth, so that the rest of the volume is left for the deletes that make it fit again.
+
+const (
+	// Redis deletes the old AOF in the background, so the space may become free after the rewrite has ended.
+	rewriteGrace = time.Second
+	// Redis starts its own rewrites without regard to the volume, so it may do so only with this much to spare.
+	autoRewriteMargin = 64 << 20
+)
+
+// sample is the size of the data on disk at one moment. The zero value describes an empty Redis.
+type sample struct{ diskBytes, memoryBytes, aofBytes int64 }
+
+type rewriteMemory struct {
+	sample     sample
+	pending    sample // what was known when the running measurement began
+	measuredAt time.Time
+	baseBytes  int64  // of the AOF at the last tick
+	idleMemory int64  // the data in memory at the last tick without a rewrite; 0 if Redis had not loaded it
+	started    sample // what was known when the running rewrite began; zero if there is none that should fit
+
+	rewritingAt time.Time     // when a rewrite was last running or about to start
+	pause       time.Duration // before the next rewrite, if the last one has not freed the space
+	stoppedAt   time.Time     // when growth was last stopped
+
+	isShort, stopsGrowth, allowsAutoRewrites bool
+}
+
+// StopsGrowth reports whether a primary must refuse what adds data.
+func (m Memory) StopsGrowth() bool { return m.volume.rewrite.stopsGrowth }
+
+// AllowsAutoRewrites reports whether the volume has room for any rewrite that Redis may start by itself.
+func (m Memory) AllowsAutoRewrites() bool { return m.volume.rewrite.allowsAutoRewrites }
+
+// IsShortOfRoom reports whether growth would soon stop if this unit were the primary.
+func (m Memory) IsShortOfRoom() bool { return m.volume.rewrite.isShort }
+
+// stopBelow returns the free space below which growth may stop.
+func (s Space) stopBelow() int64 { return s.SizeBytes / 5 }
+
+// watchRewrites measures the data, rewrites the AOF, and stops growth.
+func (t *tick) watchRewrites() {
+	v, m, r := t.Volume, &t.Memory.volume.rewrite, &t.Redis
+	if t.fullBelow() == 0 {
+		*m = rewriteMemory{allowsAutoRewrites: true}
+		return
+	} else if !r.HasCompleteAOF() {
+		m.rewritingAt = t.now
+	}
+	if r.Reply != topology.Replied {
+		return
+	}
+	t.takeSample()
+	if r.SyncState() != topology.HasData {
+		m.allowsAutoRewrites = false
+		return
+	}
+	size := t.dataBytes()
+	// Writes go on during a rewrite, and the first may be ended for lack of memory.
+	needed := 2*size + 2*t.fullBelow()
+	m.allowsAutoRewrites = v.FreeBytes >= needed+autoRewriteMargin
+
+	// The space that a rewrite takes comes back.
+	isSettled := !r.AOFEnabled || t.since(m.rewritingAt) >= rewriteGrace
+	isBlocked := v.FreeBytes < size+t.fullBelow()*3/2
+	m.isShort = isBlocked && v.FreeBytes < v.SizeBytes/4 && (isSettled || m.isShort)
+	if m.stopsGrowth = m.isShort && v.FreeBytes < v.stopBelow() && (isSettled || m.stopsGrowth); m.stopsGrowth {
+		m.stoppedAt = t.now
+	}
+
+	switch {
+	case r.AOFRewriting:
+		t.keepRoomDuringRewrite(size)
+	case r.IsLocked:
+	case r.HasFork() || r.AOFRewriteDue:
+		t.keepRoomDuringFork(size)
+	case t.needsMeasurement():
+		if !isSettled {
+			t.again(urgent)
+		} else if t.since(m.measuredAt) >= minVolumeRetry {
+			m.pending, m.measuredAt = sample{0, int64(r.DatasetMemory), v.FileBytes}, t.now
+			t.do(Action{Kind: MeasureData})
+		}
+	case r.AOFEnabled && v.FreeBytes < max(needed, v.FileBytes/2):
+		t.rewriteIfUseful(size)
+	default:
+		m.pause = 0
+	}
+}
+
+// takeSample notes the size of each new base file, and the result of each measurement.
+func (t *tick) takeSample() {
+	v, m, r := t.Volume, &t.Memory.volume.rewrite, &t.Redis
+	switch {
+	case r.SyncState() != topology.HasData: // Other data may follow.
+		m.sample, m.started, m.idleMemory, m.measuredAt = sample{}, sample{}, 0, time.Time{}
+	case v.BaseBytes != m.baseBytes && v.BaseBytes > 0 && m.idleMemory > 0:
+		m.sample, m.measuredAt = sample{v.BaseBytes, m.idleMemory, v.BaseBytes}, time.Time{}
+	case v.MeasuredBytes > 0 && !m.measuredAt.IsZero():
+		m.sample, m.measuredAt = sample{v.MeasuredBytes, m.pending.memoryBytes, m.pending.aofBytes}, time.Time{}
+	case m.started != sample{} && r.HasCompleteAOF() && r.LastAOFRewrite == topology.WriteFailed:
+		m.sample = sample{} // It may have been wrong.
+	}
+	if m.baseBytes = v.BaseBytes; r.SyncState() == topology.HasData && !r.AOFRewriting {
+		m.idleMemory, m.started = int64(r.DatasetMemory), sample{}
+	}
+}
+
+// dataBytes returns how large a new AOF would be. What has been added since the sample counts as if it did not compress.
+func (t *tick) dataBytes() int64 { return t.dataBytesBy(t.Memory.volume.rewrite.sample) }
+
+func (t *tick) dataBytesBy(s sample) int64 {
+	grown := int64(t.Redis.DatasetMemory) - s.memoryBytes
+	if grown < 0 {
+		return int64(float64(s.diskBytes) * float64(t.Redis.DatasetMemory) / float64(s.memoryBytes))
+	} else if t.Redis.AOFEnabled {
+		grown = min(grown, max(0, t.Volume.FileBytes-s.aofBytes))
+	}
+	return s.diskBytes + grown
+}
+
+// mostDataBytes returns how large a file with the data of another unit can be.
+func mostDataBytes(other *topology.Redis) int64 {
+	if other.AOFEnabled && other.AOFBytes > 0 {
+		return int64(min(other.DatasetMemory, other.AOFBytes))
+	}
+	return int64(other.DatasetMemory)
+}
+
+// needsMeasurement reports whether a rewrite may or may not fit, and the data has changed too much since the sample to tell.
+func (t *tick) needsMeasurement() bool {
+	v, r, s := t.Volume, &t.Redis, t.Memory.volume.rewrite.sample
+	if t.fullBelow() == 0 || r.SyncState() != topology.HasData {
+		return false
+	} else if most := t.dataBytesBy(sample{}); most < t.fullBelow() || t.rewriteFits(most) {
+		return false
+	}
+	grown, step := int64(r.DatasetMemory)-s.memoryBytes, max(s.memoryBytes/4, t.fullBelow())
+	hasChanged := s == sample{} || grown > step || v.FileBytes-s.aofBytes > v.SizeBytes/8
+	return -grown > step || hasChanged && !t.rewriteFits(t.dataBytes())
+}
+
+// rewriteFits reports whether a new AOF of that size can be written without making the volume full, unless it is full already.
+func (t *tick) rewriteFits(size int64) bool {
+	return t.spareBeside(size) > 0 || t.Volume.FreeBytes < t.fullBelow() && t.rewriteFreesSpace(t.Volume.FileBytes, size)
+}
+
+// rewriteFreesSpace reports whether a new AOF fits beside the old one, and is so much smaller that it is worth a fork. Less is
+// enough if the next writes would leave no room for it.
+func (t *tick) rewriteFreesSpace(aofBytes, size int64) bool {
+	spare := t.Volume.FreeBytes - size
+	return spare > 0 && aofBytes-size >= max(t.fullBelow(), min(size/4, spare-t.fullBelow()))
+}
+
+func (t *tick) rewriteIfUseful(size int64) {
+	v, m, r := t.Volume, &t.Memory.volume.rewrite, &t.Redis
+	// If the last rewrite has not failed, and the file has grown since, the next need not wait.
+	if r.LastAOFRewrite != topology.WriteFailed && int64(r.AOFBytes-r.AOFBaseBytes) >= t.fullBelow() {
+		m.pause = min(m.pause, rewriteGrace)
+	}
+	switch {
+	case !t.rewriteFits(size) || !t.rewriteFreesSpace(int64(r.AOFBytes), size):
+		m.pause = 0
+	case r.HasDiskError:
+		// The writes that Redis could not append would be in the new AOF twice.
+	case t.since(m.rewritingAt) >= m.pause:
+		m.rewritingAt, m.pause, m.started = t.now, nextVolumeRetry(m.pause), sample{diskBytes: size, aofBytes: v.FileBytes}
+		t.do(Action{Kind: RewriteAOF}.info("volume: the append-only file is rewritten to free space", "free_bytes", v.FreeBytes))
+	case m.pause <= rewriteGrace:
+		t.slowWritesIf(t.spareBeside(size) < 2*t.fullBelow())
+	}
+}
+
+// spareBeside returns how much may still be written before a new AOF of that size no longer fits.
+func (t *tick) spareBeside(size int64) int64 { return t.Volume.FreeBytes - t.fullBelow() - size }
+
+// keepRoomDuringRewrite keeps the writes that arrive during a rewrite from taking the space that it has yet to fill.
+func (t *tick) keepRoomDuringRewrite(size int64) {
+	v, m := t.Volume, &t.Memory.volume.rewrite
+	if m.started == (sample{}) && t.spareBeside(size-v.RewrittenBytes) > 0 { // Redis or an operator has begun it.
+		m.started = sample{diskBytes: size, aofBytes: v.FileBytes}
+	}
+	if m.started != (sample{}) {
+		spare := t.spareBeside(max(0, m.started.diskBytes-v.RewrittenBytes))
+		t.slowWritesIf(spare < min(v.FileBytes-m.started.aofBytes, 2*t.fullBelow()))
+	}
+}
+
+// keepRoomDuringFork keeps writes from taking the space of a rewrite that must wait for another fork.
+func (t *tick) keepRoomDuringFork(size int64) {
+	v, m, r := t.Volume, &t.Memory.volume.rewrite, &t.Redis
+	switch {
+	case !r.AOFEnabled:
+	case t.needsMeasurement() && !m.measuredAt.IsZero():
+		// A rewrite may turn out to fit. It would not free what the data grows by.
+		overwritten := v.FileBytes - m.pending.aofBytes - max(0, int64(r.DatasetMemory)-m.pending.memoryBytes)
+		t.slowWritesIf(overwritten > t.fullBelow()/2 && t.rewriteFits(m.sample.diskBytes))
+	case !r.IsMaster() && len(t.Cluster.Peers) > 2: // It can replace its AOF, so clients need not wait for its backup.
+	case t.rewriteFits(size) && t.rewriteFreesSpace(int64(r.AOFBytes), size):
+		t.slowWritesIf(t.spareBeside(size) < 2*t.fullBelow())
+	}
+}
+
+func (t *tick) slowWritesIf(isTight bool) {
+	if isTight && !t.Memory.StopsGrowth() && !t.lacksVolume() && !t.Memory.StandbyEpoch.IsReadOnly() {
+		t.wait("volume: writes are slowed, so that the rewrite fits")
+		t.emit(Action{Kind: SlowWrites})
+		t.again(urgent)
+	}
+}
