@@ -141,8 +141,8 @@ SOURCE_NOT_ONE_URL = (
 SOURCE_NO_URL_HERE = (
     "replicate-from: {key} does not accept a URL or options: use the tls and password keys"
 )
-SOURCE_UNCLEAR_TLS = (
-    "replicate-from: {key} mentions TLS but does not enable it: use rediss://, or set the tls key"
+SOURCE_URL_PARAMETERS = (
+    "replicate-from: {key} has ? or #: remove parameters, and use rediss:// and the password key"
 )
 SOURCE_BAD_ESCAPE = "replicate-from: {key} has invalid percent-encoding: use the password key"
 SOURCE_IS_LOCAL = "replicate-from: {key} points to the pod itself, not the source"
@@ -212,7 +212,9 @@ NO_FILE_RESOURCES = (
     "Not enough certificates found: this build takes no files, so relate certificates to a "
     "provider that sends its root CA"
 )
-NOT_PEM = "{name} is not in PEM format: convert it with openssl"
+NOT_PEM = "{name} is not in PEM format: convert it with openssl, or save it as UTF-8"
+PEM_LABEL = "{name} has a block labelled {label}: convert it with openssl x509"
+PEM_ESCAPES = r"{name} has escapes such as \n: replace them with line breaks"
 NOT_A_CERTIFICATE = "{name} is not a certificate in PEM format"
 NOT_A_KEY = "{name} is not an unencrypted private key in PEM format"
 WEAK_KEY = "{name} is too short: use an RSA key of {bits} bits or more"

@@ -47,13 +47,11 @@ def check(
     ca: str,
     names: tuple[str, str, str],
     covers_hostnames: bool,
-    client_ca: str | None = None,
 ) -> Material:
     """Check that a certificate, its key and its CAs are valid and match.
 
     The first certificate in ``cert`` must be the server's. ``names`` gives the names to use for
-    ``cert``, ``key`` and ``ca`` in error messages. ``client_ca`` contains the CAs that may sign
-    client certificates, and defaults to ``ca``.
+    ``cert``, ``key`` and ``ca`` in error messages.
     """
     cert_name, key_name, ca_name = names
     own, *sent = _certificates(cert, cert_name)
@@ -79,14 +77,11 @@ def check(
             messages.NOT_SIGNED.format(certificate=cert_name, authority=ca_name, missing=issuer)
         )
     _check_path(path, trusted, cert_name, ca_name)
-    client_ca = ca if client_ca is None else client_ca
-    if is_bundle(ca) or is_bundle(client_ca):
-        client_ca = ""
-    if client_ca != ca:
+    if is_bundle(ca):
         # Redis uses one CA file to verify both servers and clients, so every CA in the file can
-        # authenticate clients. Therefore keep only the client CAs and the CAs in this unit's own
-        # chain. That chain is enough to verify the other servers.
-        ca = _encode([each for each in path if each in trusted]) + client_ca
+        # authenticate clients. Therefore keep only the CAs in this unit's own chain, which is
+        # enough to verify the other servers.
+        ca = _encode([each for each in path if each in trusted])
     return Material(
         cert=cert.strip() + "\n",
         key=key.strip() + "\n",
@@ -103,6 +98,13 @@ def check_cas(text: str, name: str) -> None:
     trusted = _certificates(text, name)
     if not any(_is_root(each) and _is_current(each) for each in trusted):
         _check_path(_path(trusted[0], trusted, []), trusted, name, name)
+
+
+def blocks(text: str, label: str, name: str) -> list[str]:
+    try:
+        return pem.blocks(text, label, name)
+    except pem.PemError as e:
+        raise MaterialError(str(e)) from e
 
 
 def is_bundle(text: str) -> bool:
@@ -142,27 +144,27 @@ def _server_name(certificate: x509.Certificate) -> str:
 
 def _certificates(text: str, name: str) -> list[x509.Certificate]:
     found: list[x509.Certificate] = []
-    for number, der in enumerate(pem.decode(text), 1):
+    for number, block in enumerate(blocks(text, pem.CERTIFICATE, name), 1):
         try:
             with warnings.catch_warnings():
                 # Silence the warning about the serial number 0, which several public root CAs
                 # have.
                 warnings.simplefilter("ignore", CryptographyDeprecationWarning)
-                found.append(x509.load_der_x509_certificate(der))
+                found.append(x509.load_pem_x509_certificate(block.encode()))
         except (ValueError, x509.InvalidVersion) as e:
             # The cryptography library cannot parse this certificate. That is harmless if OpenSSL
             # can parse it. Otherwise Redis would reject the whole file.
-            if not _openssl_reads(der):
+            if not _openssl_reads(block):
                 raise MaterialError(messages.DAMAGED_PEM.format(name=name, number=number)) from e
     if not found:
         raise MaterialError(messages.NOT_A_CERTIFICATE.format(name=name))
     return found
 
 
-def _openssl_reads(der: bytes) -> bool:
+def _openssl_reads(block: str) -> bool:
     try:
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=der)
-    except (ValueError, ssl.SSLError):
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=block)
+    except (TypeError, ValueError, ssl.SSLError):
         return False
     return True
 

@@ -9,7 +9,14 @@ import ops
 
 import messages
 from constants import CERTIFICATES_RELATION, PEER_RELATION
-from context.certificate_checks import MaterialError, NoRootError, check, intermediates, issuers
+from context.certificate_checks import (
+    MaterialError,
+    NoRootError,
+    blocks,
+    check,
+    intermediates,
+    issuers,
+)
 from context.certificate_request import Answer, CertificateRequest
 from context.peers import translate_secret_errors
 from core.parsers import pem
@@ -21,7 +28,7 @@ logger = logging.getLogger(__name__)
 
 _CA_FILE = "ca-cert-file"
 FILES = ("cert-file", "key-file", _CA_FILE)
-_LABELS = (b"CERTIFICATE", b"PRIVATE KEY", b"CERTIFICATE")
+_LABELS = (pem.CERTIFICATE, pem.KEY, pem.CERTIFICATE)
 """The PEM label suffix expected in each of ``FILES``."""
 _SECRET = "certificate-files"
 """The label of the Juju secret in which this unit saves its last usable certificate."""
@@ -135,7 +142,7 @@ def _from_relation(model: ops.Model, answer: Answer) -> Material:
     except NoRootError as e:
         # The Vault charm omits the root certificate when Vault is an intermediate CA. Look for the
         # root in the ca-cert-file resource.
-        attached = pem.blocks(_attached(model, _CA_FILE), b"CERTIFICATE")
+        attached = "".join(blocks(_attached(model, _CA_FILE), pem.CERTIFICATE, _CA_FILE))
         if not attached:
             raise MaterialError(messages.ATTACH_ROOT.format(missing=e.missing)) from e
     ca = issuers(chain, attached, _CA_FILE)
@@ -144,17 +151,16 @@ def _from_relation(model: ops.Model, answer: Answer) -> Material:
 
 def _from_files(model: ops.Model) -> Material:
     contents = [_attached(model, name) for name in FILES]
-    missing = [name for name, data in zip(FILES, contents, strict=True) if not data.strip()]
+    missing = [name for name, text in zip(FILES, contents, strict=True) if not text.strip()]
     if missing:
         raise MaterialError(messages.NO_FILES.format(files=", ".join(missing)))
     cert, key, ca = map(_blocks, contents, FILES, _LABELS)
-    client_ca = pem.blocks(contents[2], b"CERTIFICATE", pem.CLIENT_AUTH)
-    return check(cert, key, ca, FILES, False, client_ca)
+    return check(cert, key, ca, FILES, False)
 
 
-def _attached(model: ops.Model, name: str) -> bytes:
+def _attached(model: ops.Model, name: str) -> str:
     try:
-        return model.resources.fetch(name).read_bytes()
+        return model.resources.fetch(name).read_bytes().decode(errors="replace")
     except NameError as e:
         # ops raises this for a resource that metadata.yaml lacks: see `make pack TLS_FILES=no`.
         raise MaterialError(messages.NO_FILE_RESOURCES) from e
@@ -163,14 +169,13 @@ def _attached(model: ops.Model, name: str) -> bytes:
         if isinstance(e, ops.ModelError) and "not found" not in str(e):
             raise _UnreadableError(f"{name}: {str(e).strip()}") from e
         logger.debug("resource %s: %s", name, e)
-        return b""
+        return ""
 
 
-def _blocks(data: bytes, name: str, label: bytes) -> str:
-    found = pem.blocks(data, label)
-    if found is None:
+def _blocks(text: str, name: str, label: str) -> str:
+    if "-----BEGIN " not in text:
         raise MaterialError(messages.NOT_PEM.format(name=name))
-    return found
+    return "".join(blocks(text, label, name))
 
 
 # The unit's secret with the last usable certificate

@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
 import messages
-from context.certificate_checks import MAX_CA_KIB, MaterialError, check_cas, is_bundle
+from context.certificate_checks import MAX_CA_KIB, MaterialError, blocks, check_cas, is_bundle
 from core.acl_policy.acl import Credentials
 from core.parsers import pem
 from core.values.access import InternalCertificate
@@ -76,11 +76,13 @@ def client_cas(content: Mapping[str, str]) -> str:
     """
     if KEY not in content:
         raise SecretError(messages.CLIENT_CA_NO_KEY)
-    text = pem.blocks_of_secret(content[KEY], b"CERTIFICATE", pem.CLIENT_AUTH)
-    if is_bundle(text):
-        raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=MAX_CA_KIB))
+    name = f"{OPTION}: {KEY}"
     try:
-        check_cas(text, f"{OPTION}: {KEY}")
+        found = blocks(content[KEY], pem.CERTIFICATE, name)
+        if is_bundle("".join(found)):
+            raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=MAX_CA_KIB))
+        check_cas(content[KEY], name)
     except MaterialError as e:
         raise SecretError(str(e)) from e
-    return "".join(map(ssl.DER_cert_to_PEM_cert, pem.decode(text)))
+    # Equal certificates must be equal text, whatever the length of their lines.
+    return "".join(ssl.DER_cert_to_PEM_cert(ssl.PEM_cert_to_DER_cert(each)) for each in found)

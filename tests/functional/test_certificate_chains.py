@@ -83,12 +83,16 @@ def test_chain_that_charm_accepts_is_trusted_by_openssl(
             check(cert, key, ca, FILES, False)
 
 
-def from_file(ca: str) -> str:
-    """Return the CAs that the units trust when ``ca`` is attached as ``ca-cert-file``."""
+def attach(ca: str) -> certificates.CertificateLookup:
     files = dict(zip(FILES, (BY_ROOT.cert, BY_ROOT.key, ca), strict=True))
     model = mock.Mock()
     model.resources.fetch = lambda name: mock.Mock(read_bytes=files[name].encode)
-    found = certificates.find(model, None, TlsRecord())
+    return certificates.find(model, None, TlsRecord())
+
+
+def from_file(ca: str) -> str:
+    """Return the CAs that the units trust when ``ca`` is attached as ``ca-cert-file``."""
+    found = attach(ca)
     assert found.material, found.problem
     return found.material.ca
 
@@ -114,29 +118,13 @@ def test_system_bundle_as_ca_file_does_not_admit_clients_of_other_cas(name: str)
 
 
 @pytest.mark.parametrize("setting", ["-addreject clientAuth", "-addtrust serverAuth"])
-def test_clients_of_ca_marked_as_distrusted_are_rejected(setting: str, tmp_path: Path):
-    ca = ca_files.openssl_x509(ROOT.pem, *setting.split()) + OTHER.pem
-    assert not is_trusted(BY_ROOT.cert, ca, tmp_path, "sslclient")
-    assert client_cas({"tls-ca": ca}) == OTHER.pem
-
-
-@pytest.mark.parametrize(
-    ("setting", "admits"),
-    [
-        ("-addreject clientAuth", False),
-        ("-addtrust serverAuth", False),
-        ("-addtrust clientAuth", True),
-    ],
-)
-def test_trust_settings_in_ca_file_apply_to_clients(setting: str, admits: bool, tmp_path: Path):
+def test_ca_with_trust_settings_is_refused(setting: str):
+    """Without its settings, the CA would admit clients that OpenSSL rejects."""
     ca = ROOT.pem + ca_files.openssl_x509(OTHER.pem, *setting.split())
-    client = OTHER.issue("client").cert
-    assert is_trusted(client, ca, tmp_path, "sslclient") is admits
-    assert is_trusted(client, from_file(ca), tmp_path, "sslclient") is admits
-
-
-def test_root_that_is_trusted_only_for_servers_still_verifies_units():
-    assert from_file(ca_files.openssl_x509(ROOT.pem, "-addtrust", "serverAuth")) == ROOT.pem
+    with pytest.raises(SecretError, match="labelled TRUSTED CERTIFICATE"):
+        client_cas({"tls-ca": ca})
+    assert "ca-cert-file has a block labelled TRUSTED CERTIFICATE" in attach(ca).problem
+    assert from_file(ca_files.openssl_x509(ca)) == ROOT.pem
 
 
 @pytest.mark.parametrize(

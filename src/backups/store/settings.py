@@ -182,11 +182,8 @@ def _azure(info: Info, proxies: Mapping[str, str]) -> AzureSettings:
 
 
 def _gcs(info: Info, proxies: Mapping[str, str]) -> GcsSettings:
-    text = _required(info, "secret-key")
     try:
-        # strict=False allows raw newlines in strings. A shell may have turned each \n in the
-        # private key into a real newline.
-        key_file = json.loads(_from_base64(text) or text, strict=False)
+        key_file = json.loads(_required(info, "secret-key"))
     except ValueError:
         key_file = None
     if not isinstance(key_file, dict) or "private_key" not in key_file:
@@ -256,26 +253,30 @@ def _url(setting: str, text: str, default_scheme: str = "https") -> Url:
 
 
 def _certificates(info: Info) -> str:
-    """Return ``tls-ca-chain`` as PEM. It is a string or a list, optionally base64-encoded."""
-    chain = info.get("tls-ca-chain") or []
-    not_pem = StoreError("tls-ca-chain: expected certificates in PEM, optionally base64-encoded")
-    if isinstance(chain, str) and chain.lstrip(_BLANKS).startswith(("[", '"')):
+    """Return ``tls-ca-chain`` as PEM. Providers send a JSON list of PEM or base64-encoded PEM."""
+    name = "tls-ca-chain"
+    chain = info.get(name) or []
+    not_pem = StoreError(f"{name}: expected certificates in PEM, optionally base64-encoded")
+    if isinstance(chain, str) and chain.lstrip().startswith("["):
         try:
-            chain = json.loads(chain.strip(_BLANKS), strict=False)
+            chain = json.loads(chain)
         except ValueError:
             raise not_pem from None
     texts = [str(each).strip(_BLANKS) for each in (chain if isinstance(chain, list) else [chain])]
-    data = b"".join(_from_base64(each) or each.encode(errors="replace") for each in texts)
-    certificates = pem.decode(pem.blocks(data, b"CERTIFICATE") or "")
-    if data and not certificates:
+    text = "".join(_from_base64(each).decode(errors="replace") or each for each in texts)
+    try:
+        certificates = pem.blocks(text, pem.CERTIFICATE, f"{name}: it")
+    except pem.PemError as e:
+        raise StoreError(str(e)) from None
+    if text and not certificates:
         raise not_pem
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    for number, der in enumerate(certificates, 1):
+    for number, certificate in enumerate(certificates, 1):
         try:
-            context.load_verify_locations(cadata=der)
-        except (ValueError, ssl.SSLError):
-            raise StoreError(f"tls-ca-chain: certificate number {number} is damaged") from None
-    return "".join(map(ssl.DER_cert_to_PEM_cert, certificates))
+            context.load_verify_locations(cadata=certificate)
+        except (TypeError, ValueError, ssl.SSLError):
+            raise StoreError(f"{name}: certificate number {number} is damaged") from None
+    return "".join(certificates)
 
 
 def _proxy(url: Url, proxies: Mapping[str, str]) -> Proxy | None:

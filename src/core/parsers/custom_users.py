@@ -4,7 +4,6 @@
 """Parses the secret of the ``users`` option, which has the syntax of a Redis ACL file."""
 
 import re
-import unicodedata
 from collections.abc import Callable, Mapping, Sequence
 
 from msgspec import Struct
@@ -93,8 +92,8 @@ def _lines(numbers: Sequence[int]) -> str:
 
 
 def _words(line: str) -> list[str]:
-    """Split a line into tokens, dropping comments and invisible characters such as a BOM."""
-    words = "".join(each for each in line if unicodedata.category(each) != "Cf").split()
+    """Split a line into tokens, without a comment or a byte order mark."""
+    words = line.removeprefix("\ufeff").split()
     if words and words[0].startswith("#"):
         return []
     return words[: words.index("#")] if "#" in words else words

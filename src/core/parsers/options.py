@@ -7,7 +7,6 @@ import bisect
 import ipaddress
 import json
 import re
-import unicodedata
 from collections.abc import Callable, Mapping
 
 import constants as c
@@ -101,11 +100,8 @@ _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
 
 
 def plain(value: object) -> str:
-    """Normalise Unicode letters, dashes and spaces in user input, and strip surrounding quotes."""
-    kinds = {"Pd": "-", "Cf": ""}
-    text = unicodedata.normalize("NFKC", str(value))
-    text = "".join(kinds.get(unicodedata.category(each), each) for each in text)
-    return " ".join(text.split()).strip(c.QUOTES + " ")
+    """Return user input with single spaces, and without surrounding quotes or byte order marks."""
+    return " ".join(str(value).replace("\ufeff", " ").split()).strip(c.QUOTES + " ")
 
 
 def _bytes(number: str, unit: str) -> int:
@@ -411,7 +407,8 @@ def _invalid_message(
     if len(text) > _MAX_SHOWN:
         # The fault is often at the end, as with a port after a hostname.
         text = f"{text[: _MAX_SHOWN // 2]}...{text[-_MAX_SHOWN // 2 :]}"
-    shown = json.dumps(text, ensure_ascii=False)
+    # The escapes reveal a character that is invisible, or that looks like a hyphen.
+    shown = json.dumps(text, ensure_ascii=bool(re.search(r"[^\w -~]", text)))
     return form.format(option=name, value=shown, valid_values=valid_values)
 
 

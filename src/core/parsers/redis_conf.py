@@ -4,7 +4,6 @@
 """Parses the ``modules`` and ``redis-conf`` options. The server validates the values later."""
 
 import re
-import unicodedata
 from collections.abc import Iterable, Mapping
 
 import constants as c
@@ -74,7 +73,6 @@ the ``tls-port``."""
 _SECRET = re.compile("passw|secret")
 _DEFAULT_GUARANTEES = Guarantees()
 
-_PLAIN_QUOTES = str.maketrans("\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb", "'''" + '"' * 5)
 _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+))(?:\s+|$)""")
 _NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
 _MODULE = re.compile(r"[a-z0-9][a-z0-9_.-]*")
@@ -156,12 +154,12 @@ def _settings_in(line: str) -> list[tuple[str, str]]:
     if not words:
         return []
     name, value = words[0].lower(), " ".join(words[1:])
+    if not (name.isascii() and value.isascii() and value.isprintable()):
+        raise ValueError("has a character that is not printable ASCII")
     if not _NAME.fullmatch(name) or value.startswith("="):
         raise ValueError("is not a name, a space and a value, such as hz 20")
     if len(words) == 1:
         raise ValueError("has no value")
-    if not (value.isascii() and value.isprintable()):
-        raise ValueError("has a character that is not printable ASCII")
     if name != BUFFER_LIMIT:
         return [(name, value)]
     # Name the class as the reply of CONFIG GET does.
@@ -174,12 +172,8 @@ def _settings_in(line: str) -> list[tuple[str, str]]:
 
 
 def _words(line: str) -> list[str]:
-    """Tokenise a line as Redis does, after normalising typographic quotes and dashes."""
-    kinds = {"Pd": "-", "Cf": ""}
-    if not line.isascii():
-        line = unicodedata.normalize("NFKC", line).translate(_PLAIN_QUOTES)
-        line = "".join(kinds.get(unicodedata.category(each), each) for each in line)
-    line, at, words = line.strip(), 0, []
+    """Tokenise a line as Redis does."""
+    line, at, words = line.removeprefix("\ufeff").strip(), 0, []
     while at < len(line) and line[at] != "#":
         found = _WORD.match(line, at)
         if found is None:

@@ -9,12 +9,12 @@ No error quotes a value, since a mistyped URL may have its password anywhere.
 import ipaddress
 import re
 from collections.abc import Mapping
+from urllib.parse import unquote, urlsplit
 
 import constants as c
 import messages
-from core.parsers import pem, source_url
+from core.parsers import pem
 from core.parsers.options import plain
-from core.parsers.source_url import BOOLEANS, WHITESPACE, Tls
 from core.values.standby import Source
 from errors import SecretError
 
@@ -23,7 +23,15 @@ MAX_LENGTH = 2048
 """Maximum length of each value, except PEM values."""
 MAX_ADDRESSES = 16
 
-_PEM_LABELS = {"tls-ca": b"CERTIFICATE", "tls-cert": b"CERTIFICATE", "tls-key": b"PRIVATE KEY"}
+_BLANKS = " \t\r\n\u00a0\u200b\ufeff"
+_BOOLEANS = {
+    **dict.fromkeys(("true", "yes", "on", "1"), True),
+    **dict.fromkeys(("false", "no", "off", "0"), False),
+}
+_TLS_BY_SCHEME = {"redis": False, "rediss": True, "valkey": False, "valkeys": True}
+_ONE_URL = re.compile(r"(?!.*@.*[,;].*@)[a-z+-]+://\S*", re.IGNORECASE)
+"""Matches a URL with nothing around it. In a list, the first address would pass for a password."""
+_PEM_LABELS = {"tls-ca": pem.CERTIFICATE, "tls-cert": pem.CERTIFICATE, "tls-key": pem.KEY}
 KEYS = (
     *("url", "address", "replicas", "username", "password"),
     *("sentinels", "primary-name", "sentinel-username", "sentinel-password"),
@@ -62,7 +70,7 @@ def parse(content: Mapping[str, str]) -> Source:
     for key, other in _NEEDS:
         if key in values and other not in values:
             raise SecretError(messages.SOURCE_NEEDS.format(key=key, other=other))
-    if source_url.has_foreign_syntax(values.get("primary-name", "")):
+    if re.search(r"://|[\s,;?]", plain(values.get("primary-name", ""))):
         raise SecretError(messages.SOURCE_NO_URL_HERE.format(key="primary-name"))
     return Source(
         address=values.get("address", ""),
@@ -88,7 +96,7 @@ def _values(content: Mapping[str, str]) -> dict[str, str]:
     """Validate the keys and sizes, and return the non-empty values with whitespace stripped."""
     if sum(len(text.encode(errors="replace")) for text in content.values()) > MAX_KIB * 1024:
         raise SecretError(messages.SOURCE_TOO_LARGE.format(most=MAX_KIB))
-    values = {key: text.strip(WHITESPACE) for key, text in sorted(content.items())}
+    values = {key: text.strip(_BLANKS) for key, text in sorted(content.items())}
     for key, text in values.items():
         if key not in KEYS:
             raise SecretError(messages.SOURCE_UNKNOWN_KEY.format(key=key, keys=", ".join(KEYS)))
@@ -100,15 +108,35 @@ def _values(content: Mapping[str, str]) -> dict[str, str]:
 
 def _with_url(values: Mapping[str, str], key: str) -> dict[str, str]:
     """Merge the parts of the URL under ``key`` into the values, rejecting conflicts."""
-    url = source_url.parse(values[key], key, has_password="password" in values)
-    merged = {**values, "address": _address(url.address, key, c.REDIS_PORT)}
-    for name, text in (("username", url.user), ("password", url.password)):
-        if text and merged.setdefault(name, text) != text:
+    text = plain(values[key])
+    if not _NOT_AN_ADDRESS.search(text):
+        return {**values, "address": _address(text, key, c.REDIS_PORT)}
+    if not _ONE_URL.fullmatch(text):
+        raise SecretError(messages.SOURCE_NOT_ONE_URL.format(key=key))
+    # A parameter may ask for TLS, and each client has its own names for that.
+    if "?" in text or "#" in text:
+        raise SecretError(messages.SOURCE_URL_PARAMETERS.format(key=key))
+    try:
+        url = urlsplit(text)
+        user = unquote(url.username or "", errors="strict")
+        password = unquote(url.password or "", errors="strict")
+    except ValueError:
+        # Do not chain the original error, which contains the password.
+        raise SecretError(messages.SOURCE_BAD_ESCAPE.format(key=key)) from None
+    if url.scheme not in _TLS_BY_SCHEME:
+        raise SecretError(messages.SOURCE_BAD_SCHEME.format(key=key))
+    # The path is the number of a database, but a replica copies them all.
+    if not re.fullmatch(r"[/\d]*", url.path):
+        raise SecretError(messages.SOURCE_NOT_ONE_URL.format(key=key))
+    if url.password is None and "password" not in values:
+        # Like redis-cli, treat a lone value before the @ as the password.
+        user, password = "", user
+    merged = {**values, "address": _address(url.netloc.rpartition("@")[2], key, c.REDIS_PORT)}
+    for name, part in (("username", user), ("password", password)):
+        if part and merged.setdefault(name, part) != part:
             raise _contradiction(key, name)
-    if url.tls is Tls.ASKED and not _boolean(merged.setdefault("tls", "true")):
+    if _TLS_BY_SCHEME[url.scheme] and not _boolean(merged.setdefault("tls", "true")):
         raise _contradiction(key, "tls")
-    if url.tls is Tls.UNCLEAR and "tls" not in values and not _has_tls(values):
-        raise SecretError(messages.SOURCE_UNCLEAR_TLS.format(key=key))
     return merged
 
 
@@ -147,7 +175,7 @@ def _address(typed: str, key: str, default_port: int) -> str:
 
 
 def _boolean(text: str) -> bool:
-    value = BOOLEANS.get(plain(text).lower())
+    value = _BOOLEANS.get(plain(text).lower())
     if value is None:
         raise SecretError(messages.SOURCE_BAD_TLS)
     return value
@@ -166,8 +194,12 @@ def _has_tls(values: Mapping[str, str]) -> bool:
 def _pem(values: Mapping[str, str], key: str) -> str:
     if key not in values:
         return ""
-    text = pem.blocks_of_secret(values[key], _PEM_LABELS[key])
+    name = f"replicate-from: {key}"
+    try:
+        text = "".join(pem.blocks(values[key], _PEM_LABELS[key], name))
+    except pem.PemError as e:
+        raise SecretError(str(e)) from None
     if not text or re.search(r"\bENCRYPTED\b", text):
         message = messages.NOT_A_KEY if key == "tls-key" else messages.NOT_A_CERTIFICATE
-        raise SecretError(message.format(name=f"replicate-from: {key}"))
-    return text + "\n"
+        raise SecretError(message.format(name=name))
+    return text

@@ -11,11 +11,9 @@ LATEST = "latest"
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _MILLISECOND = timedelta(milliseconds=1)
 _TIME = re.compile(
-    r"(?P<year>\d{4})-(?P<month>\d\d?)-(?P<day>\d\d?)[T _]"
-    r"(?P<hour>\d\d?):(?P<minute>\d\d)(:(?P<second>\d\d)([.,](?P<fraction>\d+))?)?"
-    r" ?(Z|UTC|GMT|(UTC|GMT)?(?P<sign>[+-])(?P<hours>\d\d?)(:?(?P<minutes>[0-5]\d))?( UTC)?)?",
-    re.ASCII | re.IGNORECASE,
+    r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(?:Z|UTC|([+-]\d\d(?::?[0-5]\d)?))?"
 )
+"""Requires a time of day, since ``fromisoformat`` would read a date alone as midnight."""
 
 
 def parse_ms(text: str) -> int | None:
@@ -24,23 +22,14 @@ def parse_ms(text: str) -> int | None:
     The default zone is UTC. Fractions are truncated to milliseconds, so the result is never later
     than the input.
     """
-    found = _TIME.fullmatch(text.replace("\N{MINUS SIGN}", "-"))
+    found = _TIME.fullmatch(text.upper())
     if not found:
         return None
-    offset = timedelta(hours=int(found["hours"] or 0), minutes=int(found["minutes"] or 0))
     try:
-        moment = datetime(
-            int(found["year"]),
-            int(found["month"]),
-            int(found["day"]),
-            int(found["hour"]),
-            int(found["minute"]),
-            int(found["second"] or 0),
-            tzinfo=timezone(-offset if found["sign"] == "-" else offset),
-        ).astimezone(timezone.utc)
+        moment = datetime.fromisoformat(found[1] + (found[2] or "+00:00")).astimezone(timezone.utc)
     except (ValueError, OverflowError):
         return None
-    return (moment - _EPOCH) // _MILLISECOND + int((found["fraction"] or "")[:3].ljust(3, "0"))
+    return (moment - _EPOCH) // _MILLISECOND
 
 
 def format_ms(time_ms: int) -> str:

@@ -181,8 +181,10 @@ class ClientPolicy(Value):
 
     def admits_more_than(self, other: "ClientPolicy") -> bool:
         """Return whether this policy accepts any client that ``other`` rejects."""
-        has_new_ca = not set(pem.decode(self.authorities)) <= set(pem.decode(other.authorities))
-        return other.is_on and (has_new_ca or not self.is_on)
+        own, others = (
+            set(pem.blocks(each.authorities, pem.CERTIFICATE, "tls-ca")) for each in (self, other)
+        )
+        return other.is_on and (not own <= others or not self.is_on)
 
     def encode(self) -> str:
         return json.dumps({"authorities": self.authorities}) if self.is_on else ""

@@ -29,10 +29,6 @@ SMALL: dict[str, Callable[[], str]] = {
     "an unrelated intermediate": lambda: CertificateAuthority("below", OTHER).pem + ROOT.pem,
     "Windows": lambda: f"\ufeff{ROOT.pem}# Autorité\n{OTHER.pem}".replace("\n", "\r\n"),
     "long comments": lambda: "# a comment\n" * 6000 + openssl_x509(ROOT.pem, "-text"),
-    "trust settings": lambda: openssl_x509(
-        ROOT.pem, "-addtrust", "serverAuth", "-addtrust", "clientAuth", "-setalias", "ours"
-    ),
-    "the old label": lambda: ROOT.pem.replace(" CERTIFICATE", " X509 CERTIFICATE"),
 }
 BUNDLES: dict[str, Callable[[], str]] = {
     "system bundle": lambda: SYSTEM.read_text() + OTHER.pem + ROOT.pem,

@@ -540,7 +540,7 @@ def test_long_flush_list_is_truncated(stored: Juju, monkeypatch: Any):
 
 @pytest.mark.parametrize(
     ("typed", "expected"),
-    [("2026-07-20 14:30:00+02", "2026-07-20T12:30:00.000Z"), (" Latest\n", "latest")],
+    [("2026-07-20 14:30:00+02:00", "2026-07-20T12:30:00.000Z"), (" Latest\n", "latest")],
 )
 def test_restore_accepts_target_time(stored: Juju, jobs: FakeJobs, typed: str, expected: str):
     results = stored.action(0, "restore", **{"restore-to-time": typed, "timeline": " one "})

@@ -363,7 +363,7 @@ def test_switchover_without_target_picks_replica(juju: Juju):
 
 
 @pytest.mark.parametrize(
-    "typed", ["redis-k8s/0", "\u00a0redis\u2011k8s/0\n", "\u201credis-k8s/0\u201d"]
+    "typed", ["redis-k8s/0", "\u00a0redis-k8s/0\n", "\u201credis-k8s/0\u201d"]
 )
 def test_switchover_to_current_primary_succeeds(juju: Juju, typed: str):
     assert juju.action(0, "switchover", unit=typed) == {"primary": "redis-k8s/0"}

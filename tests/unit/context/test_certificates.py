@@ -265,14 +265,12 @@ def test_missing_root_comes_from_ca_file(unit: Unit):
         lambda text: b"\xef\xbb\xbf" + text.encode(),
         lambda text: f"Autorit\u00e9 de test\n{text}".encode(),
         lambda text: f"Autorit\u00e9 de test\n{text}".encode("latin-1"),
-        lambda text: text.encode("utf-16"),
         lambda text: text.replace("\n", "\r\n").encode(),
         lambda text: text.replace("\n", "\n  ").encode(),
-        lambda text: text.replace("\n", "\\n").encode(),
         lambda text: text.replace("\n", " ").encode(),
         lambda text: f"{text}\n\n{OTHER.key}".encode() if "CERT" in text else text.encode(),
     ],
-    ids=["mark", "utf-8", "latin-1", "utf-16", "crlf", "indented", "json", "spaces", "with-key"],
+    ids=["mark", "utf-8", "latin-1", "crlf", "indented", "spaces", "with-key"],
 )
 def test_text_outside_pem_blocks_is_ignored(unit: Unit, change: Callable[[str], bytes]):
     found, problem = unit.attach(Files(GOOD.cert, GOOD.key, GOOD.ca, change))
@@ -280,9 +278,22 @@ def test_text_outside_pem_blocks_is_ignored(unit: Unit, change: Callable[[str], 
     assert found and (found.cert, found.key, found.ca) == (GOOD.cert, GOOD.key, GOOD.ca)
 
 
+@pytest.mark.parametrize(
+    ("change", "cause"),
+    [
+        (lambda text: text.encode("utf-16"), "save it as UTF-8"),
+        (lambda text: text.replace("\n", "\\n").encode(), "replace them with line breaks"),
+    ],
+    ids=["utf-16", "json"],
+)
+def test_mangled_file_is_reported(unit: Unit, change: Callable[[str], bytes], cause: str):
+    found, problem = unit.attach(Files(GOOD.cert, GOOD.key, GOOD.ca, change))
+    assert found is None and problem.startswith("cert-file ") and problem.endswith(cause)
+
+
 def test_invalid_file_is_reported_with_reason(unit: Unit):
     der = ssl.PEM_cert_to_DER_cert(GOOD.cert).decode("latin-1")
-    not_pem = "cert-file is not in PEM format: convert it with openssl"
+    not_pem = "cert-file is not in PEM format: convert it with openssl, or save it as UTF-8"
     intermediate = CertificateAuthority("below", ROOT_CA)
     own = intermediate.issue("redis")
     not_first = "cert-file must start with the server certificate that matches key-file"

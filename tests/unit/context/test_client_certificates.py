@@ -29,11 +29,9 @@ def test_internal_certificate_is_stable_across_revisions():
         ROOT.pem,
         "\ufeff# Autorité\r\n" + ROOT.pem.replace("\n", "\r\n"),
         ROOT.pem.replace("\n", " "),
-        base64.b64encode(ROOT.pem.encode()).decode(),
         ROOT.issue("client").key + ROOT.pem,
-        ROOT.pem + "-----BEGIN TRUSTED CERTIFICATE-----\nAAAA\n-----END TRUSTED CERTIFICATE-----",
     ],
-    ids=["plain", "edited", "one line", "base64", "with a key", "with a damaged block"],
+    ids=["plain", "edited", "one line", "with a key"],
 )
 def test_ca_is_normalised(typed: str):
     assert client_cas({"tls-ca": typed}) == ROOT.pem
@@ -57,6 +55,8 @@ def test_cross_signed_cas_without_root_are_rejected():
         ({"ca": ROOT.pem}, "needs the key tls-ca"),
         ({"tls-ca": ""}, "tls-client-ca: tls-ca is not a certificate"),
         ({"tls-ca": "/etc/ssl/ca.crt"}, "is not a certificate"),
+        ({"tls-ca": base64.b64encode(ROOT.pem.encode()).decode()}, "in PEM format"),
+        ({"tls-ca": ROOT.pem.replace("\n", "\\n")}, "replace them with line breaks"),
         ({"tls-ca": INTERMEDIATE.pem}, "add the certificate of CN=root"),
         ({"tls-ca": CertificateAuthority("old", days=-0.5).pem}, "expired on"),
         ({"tls-ca": ROOT.pem * 200}, "larger than 64 KiB"),

@@ -75,14 +75,12 @@ def test_every_option_is_validated():
             for typed in ("2G", "2g", "2gb", "2GB", "2 GB", " 2G", "2G\n", "2GiB", "2Gi", '"2G"')
         ),
         ("maxmemory", "\ufeff2\u00a0GB\r\n", "2147483648"),
-        ("maxmemory", "\uff12\uff27", "2147483648"),
         ("maxmemory", "\u201c2G\u201d", "2147483648"),
         ("maxmemory", "1,5G", "1610612736"),
         ("maxmemory", "1.5 GB", "1610612736"),
         ("maxmemory", "60 %", "60%"),
         ("maxmemory-policy", "AllKeys-LRU", "allkeys-lru"),
         ("maxmemory-policy", "allkeys_lru", "allkeys-lru"),
-        ("maxmemory-policy", "allkeys\u2013lru", "allkeys-lru"),
         ("persistence", "Durable", "durable"),
         ("persistence", "None", "none"),
         ("notify-keyspace-events", '""', ""),
@@ -167,6 +165,9 @@ WRONG = [
     ("client-output-buffer-limit-pubsub", "32M 8M"),
     ("client-output-buffer-limit-pubsub", "32 8 60"),
     ("client-output-buffer-limit-pubsub", "8M 32M 60"),
+    ("maxmemory", "\uff12\uff27"),
+    ("maxmemory", "2G\u200b"),
+    ("maxmemory-policy", "allkeys\u2013lru"),
     ("timeout", -1),
     ("tcp-keepalive", 2**31),
     ("slowlog-log-slower-than", -2),
@@ -186,9 +187,9 @@ def test_invalid_value_is_reported_and_last_valid_one_kept(option: str, value: A
     accepted, problem = options.accept({**good, "maxclients": 500, option: value}, record)
     assert accepted == record | ({} if option == "maxclients" else {"maxclients": "500"})
     text = str(value)
-    shown = json.dumps(
-        text if len(text) <= 30 else f"{text[:15]}...{text[-15:]}", ensure_ascii=False
-    )
+    text = text if len(text) <= 30 else f"{text[:15]}...{text[-15:]}"
+    shown = json.dumps(text, ensure_ascii=False)
+    shown = shown.replace("\u200b", "\\u200b").replace("\u2013", "\\u2013")
     assert problem is not None
     assert problem.startswith(f"{option} cannot be {shown}: set it to ")
 

@@ -5,6 +5,7 @@
 
 import base64
 import traceback
+from urllib.parse import quote
 
 import pytest
 
@@ -27,20 +28,10 @@ KEY = CERTIFICATE.replace("CERTIFICATE", "EC PRIVATE KEY")
         ("redis://s3cret@old.example", PLAIN),
         ("valkey://:s3cret@old.example/", PLAIN),
         ("REDIS://:s3cret@Old.Example:6379/0", PLAIN),
-        (":s3cret@old.example:6379/3", PLAIN),
-        ('\ufeff "redis://:s3cret@old.example/0?timeout=5s"\r\n', PLAIN),
+        ('\ufeff "redis://:s3cret@old.example/0"\r\n', PLAIN),
         ("“redis://:s%33cret@old.example”", PLAIN),
-        ("export REDIS_URL='redis://:s3cret@old.example'", PLAIN),
-        ("redis://old.example?db=0&password=s3cret", PLAIN),
         ("rediss://copy:s3cret@old.example:6380", SECURE),
-        ("valkeys://copy:s3cret@old.example:6380/0?ssl_cert_reqs=required", SECURE),
-        ("redis://copy@old.example:6380?ssl=True&password=s3cret", SECURE),
-        ("redis-cli -u rediss://copy:s3cret@old.example:6380", SECURE),
-        ('REDIS_URL: "rediss://copy:s3cret@old.example:6380"', SECURE),
-        ('  "url": "rediss://copy@old.example:6380?password=s3cret",', SECURE),
-        ("export  X='rediss://copy:s3cret@old.example:6380';", SECURE),
-        ("redis://copy:s3cret@old.example:6380?ssl=false&useSSL=true", SECURE),
-        ("redis://:s3cret@old.example?ssl=false&ssl_cert_reqs=none", PLAIN),
+        ("valkeys://copy:s3cret@old.example:6380/0", SECURE),
         (
             "redis://app-tls:ssl@tls.example",
             Source("tls.example:6379", user="app-tls", password="ssl"),
@@ -57,14 +48,18 @@ def test_pasted_url_is_parsed(key: str, url: str, expected: Source):
     assert source.parse({key: url}) == expected
 
 
-@pytest.mark.parametrize("password", ["a@b", "a#b", "a/b?c=d", "a:b", "50%", "a+b ", "x://y", "Ü"])
+@pytest.mark.parametrize("password", ["a@b", "a:b", "50%", "a+b", "Ü"])
 def test_password_needs_no_percent_encoding(password: str):
     expected = Source("old:6379", user="copy", password=password)
     assert source.parse({"url": f"redis://copy:{password}@old/0"}) == expected
 
 
-def test_at_sign_in_query_stays_in_password():
-    assert source.parse({"url": "redis://old?password=a@b"}) == Source("old:6379", password="a@b")
+@pytest.mark.parametrize("password", ["a#b", "1#b", "a/b", "1/2", "1?c=d", "a b", "x://y", "a[b"])
+def test_password_that_url_cannot_hold_is_refused_unless_encoded(password: str):
+    with pytest.raises(SecretError, match="password key"):
+        source.parse({"url": f"redis://copy:{password}@old/0"})
+    encoded = quote(password, safe="")
+    assert source.parse({"url": f"redis://copy:{encoded}@old/0"}).password == password
 
 
 @pytest.mark.parametrize(
@@ -77,14 +72,6 @@ def test_at_sign_in_query_stays_in_password():
 )
 def test_separate_keys_combine_with_address(content: dict[str, str]):
     assert source.parse({**content, "password": "s3cret\r\n"}) == SECURE
-
-
-@pytest.mark.parametrize(
-    ("more", "has_tls"),
-    [({"tls": "false"}, False), ({"tls": "true"}, True), ({"tls-ca": CERTIFICATE}, True)],
-)
-def test_tls_keys_resolve_ambiguous_url(more: dict[str, str], has_tls: bool):
-    assert source.parse({"url": "redis://old?ssl_cert_reqs=none", **more}).tls is has_tls
 
 
 def test_password_key_is_not_decoded():
@@ -125,9 +112,7 @@ def test_tls_in_hostname_does_not_enable_tls():
         CERTIFICATE,
         CERTIFICATE.replace("\n", "\r\n"),
         CERTIFICATE.replace("\n", " "),
-        CERTIFICATE.replace("\n", "\\n"),
         f"subject=CN = old\n{CERTIFICATE}{KEY}",
-        base64.encodebytes(CERTIFICATE.encode()).decode(),
     ],
 )
 def test_ca_is_normalised_and_enables_tls(text: str):
@@ -163,7 +148,7 @@ def test_name_and_repr_hide_secrets():
         ({"url": "redis+sentinel://:s3cret@old"}, "url has an unknown scheme"),
         ({"url": "redis://copy:s3cret"}, "url has no valid host"),
         ({"url": "redis://:s3cret@"}, "url has no valid host"),
-        ({"url": "redis://:s3cret@old/zero"}, "url has no valid host"),
+        ({"url": "redis://:s3cret@old/zero"}, "url has text besides the URL"),
         ({"url": "old:6380,password=s3cret,ssl=True"}, "url has text besides the URL"),
         ({"url": "old:6380,ssl=True,password=s3cret@x"}, "url has text besides the URL"),
         ({"url": "redis-cli --tls -u redis://:s3cret@old"}, "url has text besides the URL"),
@@ -174,10 +159,13 @@ def test_name_and_repr_hide_secrets():
         ({"url": "rediss://:s3cret@a\nrediss://:s3cret@b"}, "url has text besides the URL"),
         ({"url": "rediss:/copy:s3cret@old"}, "url has text besides the URL"),
         ({"url": "redis+tls://:s3cret@old"}, "url has an unknown scheme"),
-        ({"url": "redis://:s3cret@old?ssl_cert_reqs=required"}, "url mentions TLS but"),
-        ({"url": "redis://:s3cret@old?tls=required"}, "url mentions TLS but"),
-        ({"url": "redis://:s3cret@old?db=0;ssl=true"}, "url mentions TLS but"),
-        ({"url": "redis://old?ssl=true;password=s3cret"}, "url has text besides the URL"),
+        ({"url": "redis://:s3cret@old?ssl_cert_reqs=required"}, "use rediss://"),
+        ({"url": "redis://:s3cret@old?ssl=true"}, "use rediss://"),
+        ({"url": "export URL='rediss://:s3cret@old'"}, "url has text besides the URL"),
+        ({"url": "redis://:s3cret@old,ssl=true,name=me@example.com"}, "text besides the URL"),
+        ({"url": "copy:s3cret@old"}, "url has text besides the URL"),
+        ({"url": "old", "tls-ca": base64.b64encode(CERTIFICATE.encode()).decode()}, "in PEM"),
+        ({"url": "old", "tls-ca": CERTIFICATE.replace("\n", "\\n")}, "tls-ca has escapes"),
         (
             {**SENTINELS, "sentinels": "rediss://:s3cret@a"},
             "sentinels does not accept a URL or options",

@@ -23,15 +23,11 @@ USERS = ("", "default", "redis", "app-tls", "me@example.com")
 PLAIN_FORMS = (
     "redis://{user}:{password}@{address}",
     "valkey://{user}:{password}@{address}/0",
-    "redis://{user}:{password}@{address}?ssl=false",
-    "redis://{user}:{password}@{address}/2?timeout=5s",
 )
 TLS_FORMS = (
     "rediss://{user}:{password}@{address}",
     "REDISS://{user}:{password}@{address}/0",
-    "valkeys://{user}:{password}@{address}?ssl_cert_reqs=none",
-    "redis://{user}:{password}@{address}?ssl=true",
-    "redis://{user}:{password}@{address}/0?db=0&TLS=1",
+    "valkeys://{user}:{password}@{address}",
 )
 SCHEMES = (
     *("redis+tls://", "redis+ssl://", "redis_tls://", "tls://", "ssl://", "redis://tls://"),
@@ -39,6 +35,7 @@ SCHEMES = (
     *("rediss\uff1a//", "redi\u200bss://", "redis://rediss://", "jdbc:rediss://"),
 )
 ENDINGS = (
+    *("?ssl=true", "/0?db=0&TLS=1"),
     *("?ssl", "?tls=", "?tls=required", "?ssl=true;db=0", "?db=0;ssl=true", "?db=0&amp;ssl=true"),
     *("?ssl_cert_reqs=required", "?sslmode=require", "?useSSL=true", "?scheme=tls", "?secure=1"),
     *("?ssl=true#main", "?ssl=true&name=me@example.com", "?ssl=true&ssl=false", "?%73sl=true"),
@@ -62,12 +59,10 @@ ODD_TLS_FORMS = (
     "redis://{user}:{password}@{address},rediss://{user}:{password}@{address}",
 )
 """Unusual ways to request TLS, which the charm may reject but must not read as plain text."""
-KNOWN_WRAPPERS = (
-    *("{}", " {}\r\n", '"{}"', "`{}`", "<{}>", "\u201c{}\u201d", "\ufeff{}"),
-    *("URL={}", "export  URL='{}'", 'REDIS_URL: "{}"', '"url": "{}",', "redis.url = {}"),
-    *("redis-cli -u {}", "valkey-cli -u '{}'"),
-)
+KNOWN_WRAPPERS = ("{}", " {}\r\n", '"{}"', "`{}`", "\u201c{}\u201d", "\ufeff{}")
 OTHER_WRAPPERS = (
+    *("URL={}", "export  URL='{}'", 'REDIS_URL: "{}"', '"url": "{}",', "redis.url = {}"),
+    *("redis-cli -u {}", "valkey-cli -u '{}'", "<{}>"),
     *("$ redis-cli -u {}", "redis-cli -u {} ping", "- {}", "URL {}", "Use {}", "({})", "{},"),
     *("[old]({})", "[{0}]({0})", '{{"url": "{}"}}', "--url={}", "set URL={}", '$env:URL="{}"'),
     *("export URL='{}' # prod", "{} # ask ops@example.com", "{}#main", "{};", "# old\n{}"),
@@ -76,7 +71,11 @@ OTHER_WRAPPERS = (
 
 
 def cases(
-    seed: int, count: int, forms: tuple[str, ...], wrappers: tuple[str, ...]
+    seed: int,
+    count: int,
+    forms: tuple[str, ...],
+    wrappers: tuple[str, ...],
+    is_encoded: bool = False,
 ) -> Iterator[tuple[str, Source]]:
     """Yield strings that a user might paste, each with the ``Source`` it should parse to."""
     rng = random.Random(seed)
@@ -86,14 +85,16 @@ def cases(
         address = f"{rng.choice(HOSTS)}:{rng.choice((6379, 6380))}"
         before, after = ("".join(rng.choices(letters, k=rng.randrange(8))) for _ in range(2))
         password = before + MARK + after
-        typed = rng.choice((password, quote(password, safe="")))
+        typed = quote(password, safe="") if is_encoded or rng.random() < 0.5 else password
         url = form.format(user=user, password=typed, address=address)
         expected = Source(address, user=user, password=password, tls=form not in PLAIN_FORMS)
         yield rng.choice(wrappers).format(url), expected
 
 
 def test_url_in_known_wrapper_is_parsed(count: int):
-    for text, expected in cases(1, count, PLAIN_FORMS + TLS_FORMS, KNOWN_WRAPPERS):
+    for text, expected in cases(
+        1, count, PLAIN_FORMS + TLS_FORMS, KNOWN_WRAPPERS, is_encoded=True
+    ):
         assert source.parse({"url": text}) == expected, text
 
 
