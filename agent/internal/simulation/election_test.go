@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"testing"
+	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
@@ -182,6 +183,22 @@ func TestScriptsOfElections(t *testing.T) {
 			b.restartRedis()
 			w.before("VOTE", func() { a.redis.links[b.id] = dead })
 			w.untilEvent("quorum: a unit returns while its former link is open; the replicas reconnect")
+		}},
+		{"a stopping primary releases its successor, whose votes are late", withQuorum, func(w *world, a, b, c *unit) {
+			c.stopPod()
+			w.until(func() bool { return !c.isUp })
+			c.isolate(time.Minute)
+			w.runFor(5 * second)
+			w.before("PROMISE", func() { w.running.sleep(1800 * ms) })
+			a.stopPod()
+			w.until(func() bool { return !a.isUp })
+			w.require(b.redis.acceptsWrites(), "the successor accepts writes")
+		}},
+		{"departing units leave the generation at once", fiveWithQuorum, func(w *world, a, b, c *unit) {
+			w.lasting(20 * second) // So the charm does not remove them yet.
+			w.scale(3)
+			w.runFor(4 * second)
+			w.require(len(a.volume.record.Joined.Members) == 3 && len(w.leaving) == 2, "three members are left")
 		}},
 		{"a slow renewal leaves a fence", withQuorum, func(w *world, a, b, c *unit) {
 			b.promiseLater()

@@ -19,6 +19,8 @@ import (
 // sentinelTick exceeds the period of Sentinel's timer.
 const sentinelTick = 120 * time.Millisecond
 
+var errNotElected = errors.New("it has not won the election")
+
 // hold keeps the target from acknowledging writes until a single fault can no longer undo its promotion: most Sentinels name it,
 // and a replica that can replace it is attached.
 //
@@ -165,7 +167,12 @@ func (o *hold) tally() (isOverdue bool, err error) {
 // release lets the promoted target accept writes as soon as that is safe; the caller then ends the hold.
 // replicas are expected to attach.
 func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
-	seen, err := o.waitUntilSafe(ctx, min(len(replicas), max(o.cluster.MinReplicas, 1)))
+	expected := min(len(replicas), max(o.cluster.MinReplicas, 1))
+	seen, err := o.waitUntilSafe(ctx, expected)
+	if errors.Is(err, errNotElected) {
+		o.unpause(ctx)
+		seen, err = o.waitForElection(ctx, expected)
+	}
 	if err != nil {
 		slog.Warn("handover: the new primary refuses writes until its own agent finds them safe", "reason", err)
 		var group poll.Group
@@ -197,17 +204,15 @@ func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
 // are ineligible, so the guard need not count them.
 func (o *hold) waitUntilSafe(ctx context.Context, replicas int) (topology.Redis, error) {
 	for ; ; poll.Sleep(poll.Fast) {
-		seen, err := o.target.Observe(ctx)
+		seen, err := o.observePromoted(ctx)
 		if err != nil {
 			return seen, err
-		} else if !o.isPromoted(&seen) || seen.Guard == config.FailoverGuard {
-			return seen, errors.New("it has restarted, or is being replaced")
 		}
 		online := len(o.stayingReplicas(seen.Info))
 		isOverdue, obstacle := o.tally()
 		isDue := online >= replicas || isOverdue
 		if obstacle == nil && isDue && online == 0 && !quorum.AcceptsReplicas(ctx, o.cluster, o.target.Host) {
-			obstacle = errors.New("it has not won the election")
+			obstacle = errNotElected
 		}
 		switch {
 		case obstacle == nil && isDue:
@@ -224,6 +229,29 @@ func (o *hold) waitUntilSafe(ctx context.Context, replicas int) (topology.Redis,
 			})
 		}
 	}
+}
+
+// waitForElection goes on waiting for late votes when the pause has ended. The target's own agent would need a majority of the
+// Sentinels to lower the fence, which it may lose once the old primary's pod has stopped.
+func (o *hold) waitForElection(ctx context.Context, replicas int) (seen topology.Redis, err error) {
+	poll.Until(config.SentinelWait, poll.Fast, func() bool {
+		isElected := quorum.AcceptsReplicas(ctx, o.cluster, o.target.Host)
+		if seen, err = o.observePromoted(ctx); err != nil {
+			return true
+		} else if !isElected {
+			err = errNotElected
+		}
+		return isElected && len(o.stayingReplicas(seen.Info)) >= replicas
+	})
+	return seen, err
+}
+
+func (o *hold) observePromoted(ctx context.Context) (topology.Redis, error) {
+	seen, err := o.target.Observe(ctx)
+	if err == nil && (!o.isPromoted(&seen) || seen.Guard == config.FailoverGuard) {
+		err = errors.New("it has restarted, or is being replaced")
+	}
+	return seen, err
 }
 
 func (o *hold) isPromoted(target *topology.Redis) bool {
