@@ -180,7 +180,7 @@ type helpersStatus struct {
 func runKubernetesControllers(ctx context.Context, c *config.Cluster) error {
 	const file status.File[helpersStatus] = config.HelpersStatus
 	go maintenance.Run(ctx, c, func(found maintenance.Report) { file.Update(func(s *helpersStatus) { s.Maintenance = found }) })
-	return service.Run(ctx, c, func(found service.Status) { file.Update(func(s *helpersStatus) { s.Service = found }) })
+	return service.Run(ctx, c, quorum.StandingOf, func(found service.Status) { file.Update(func(s *helpersStatus) { s.Service = found }) })
 }
 
 func showRefresh(ctx context.Context, c *config.Cluster, _ []string) error {

@@ -96,6 +96,7 @@ def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster
     cluster.wait_for_status(APP, "waiting", f"Failover waits for {roles.primary}:")
     assert is_waiting(cluster, roles.stale)
     assert cluster.ask(roles.stale, "redis", "SET a 1")[0].startswith("NOREPLICAS")
+    cluster.until(lambda: behind_primary_service(cluster))
     assert 'redis_writes_refused{reason="quorum"} 1' in metrics(cluster, roles.stale)
     for unit in (roles.stale, roles.confirming):
         reasons = cluster.model.run(unit, "status").results["writes-refused"]
@@ -116,9 +117,15 @@ def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster
     assert cluster.primary() == roles.primary
     assert quorum.count_keys(cluster) == ALL_KEYS_ON_ALL_UNITS
     assert not is_waiting(cluster, roles.stale)
+    assert behind_primary_service(cluster) == [roles.primary.replace("/", "-")]
     assert 'redis_writes_refused{reason="quorum"} 0' in metrics(cluster, roles.stale)
     assert "writes-refused" not in cluster.model.run(roles.stale, "status").results
     assert cluster.ask(roles.stale, "redis", "CONFIG GET repl-backlog-ttl")[1] == "3600"
+
+
+def behind_primary_service(cluster: Cluster) -> list[str]:
+    pods = cluster.model.objects("pods").items()
+    return [name for name, pod in pods if pod["metadata"]["labels"].get("role") == "primary"]
 
 
 def risk_warning(*units: str) -> str:

@@ -51,6 +51,15 @@ func (r *Redis) IsFenced() bool { return r.Guard >= config.StartGuard }
 // IsSuspended reports whether a handover has paused writes; see node.Redis.Suspend.
 func (r *Redis) IsSuspended() bool { return r.Reply == Replied && r.MaxLag == 0 }
 
+// Standing is how far a primary has come in the election of failover-quorum.
+type Standing int
+
+const (
+	Elected  Standing = iota // or it needs no election, or its agent does not answer
+	Electing                 // it has just been promoted or started
+	Waiting                  // it could not prove that it has every write
+)
+
 // Survey is the state of the units' Redis servers and Sentinels.
 type Survey struct {
 	Began, Ended time.Time

@@ -145,6 +145,20 @@ func AcceptsReplicas(ctx context.Context, c *config.Cluster, primary string) boo
 	return err == nil && response.IsOpen
 }
 
+// StandingOf asks the agent of a primary.
+func StandingOf(ctx context.Context, c *config.Cluster, primary string) topology.Standing {
+	if c.FailoverQuorum == "" || usesReplicationUser(ctx, node.RedisAt(c, primary)) {
+		return topology.Elected
+	}
+	switch response, err := call(ctx, c, primary, verbVote, request{}); {
+	case err != nil, response.IsOpen:
+		return topology.Elected
+	case response.Status != nil && response.Status.IsWaiting:
+		return topology.Waiting
+	}
+	return topology.Electing
+}
+
 // Electable returns those of the targets of a handover that could win the election afterwards, or an error if none could. Any
 // other target would refuse writes as the primary. It changes nothing, and waits for a silent unit only if its vote is needed.
 func Electable(ctx context.Context, c *config.Cluster, targets []string) ([]string, error) {

@@ -44,6 +44,7 @@ type Report struct {
 // controller holds the state of the primary Service loop.
 type controller struct {
 	cluster      *config.Cluster
+	standingOf   StandingOf
 	report       Report
 	file         *reportFile
 	stage        Stage     // of the local Redis; empty until it is known
@@ -61,20 +62,21 @@ type controller struct {
 	isStuck      bool // the last reconcile has not routed the Service to a new primary
 	hasOwnSecond bool // APP-primary was the application's own at the last reconcile that read the Services
 	subscription subscription
+	unelected    unelected
 	prepared     preparation
 	leftReadsAt  time.Time // of the last leaveReads
 	replacedAt   time.Time // when this agent first found another primary than that of its report; zero if it has not
 }
 
 // Run reconciles labels and Services until ctx is done and the local Redis has exited.
-func Run(ctx context.Context, cluster *config.Cluster, write func(Status)) error {
+func Run(ctx context.Context, cluster *config.Cluster, standingOf StandingOf, write func(Status)) error {
 	stopped := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	file := &reportFile{write: write}
 	restores := make(chan struct{}, 1)
 	go keepRestored(ctx, cluster, restores)
-	go (&controller{cluster: cluster, file: file, restores: restores}).run(ctx)
+	go (&controller{cluster: cluster, standingOf: standingOf, file: file, restores: restores}).run(ctx)
 	go (&externalController{file: file}).run(ctx, cluster)
 	<-stopped
 	for node.LocalRedis(cluster.Reload()).DelaysExit(ctx) {
@@ -116,11 +118,16 @@ func (k *controller) step(ctx context.Context) time.Duration {
 	} else if own.Recorded == k.downPrimary {
 		k.downPrimary = ""
 	}
-	if isCurrent(own.Advertised) && !k.prepared.isAheadOfSync() {
+	if isCurrent(own.Advertised) && !k.prepared.isAheadOfSync() && !k.mayBeUnelected() {
 		return poll.Aligned(checkInterval)
 	}
 	primary, err := k.findPrimary(ctx)
 	k.failures.Record(err, "primary Service: it stays as it is until the primary is known")
+	if err == nil && c.IsUnit(primary) && (!isCurrent(primary) || k.mayBeUnelected()) {
+		if delay, isWithheld := k.withhold(ctx, primary); isWithheld {
+			return delay
+		}
+	}
 	if err != nil || !c.IsUnit(primary) || isCurrent(primary) {
 		// The Sentinels are starting, or are in the middle of a failover.
 		if k.prepared.isAheadOfSync() {
