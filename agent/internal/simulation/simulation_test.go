@@ -76,14 +76,16 @@ func TestHistoriesKeepGuarantees(t *testing.T) {
 		runInProcesses(t, total, parts)
 		return
 	}
-	seen, failed := map[string]int{}, map[string][]int{}
+	seen, failed, atDefaults := map[string]int{}, map[string][]int{}, map[string][]int{}
 	for seed := *firstSeed; seed < *firstSeed+total; seed++ {
 		if *onlyProfile != "" && profiles[seed%len(profiles)].name != *onlyProfile {
 			continue
 		}
 		w := simulate(seed)
 		for _, e := range w.events {
-			seen[e.what]++
+			if seen[e.what]++; w.hasQuorum && !w.isVolatile && strings.HasPrefix(e.what, "LOSS") {
+				atDefaults[e.what] = append(atDefaults[e.what], seed)
+			}
 		}
 		if kind, _, _ := strings.Cut(w.violation, ":"); kind != "" {
 			kind = profiles[seed%len(profiles)].name + ": " + kind
@@ -96,7 +98,8 @@ func TestHistoriesKeepGuarantees(t *testing.T) {
 	}
 	for _, what := range slices.Sorted(maps.Keys(seen)) {
 		if strings.HasPrefix(what, "LOSS") {
-			t.Logf("%6d %s", seen[what], what)
+			seeds := atDefaults[what]
+			t.Logf("%6d %s; %d at default options %v", seen[what], what, len(seeds), seeds[:min(4, len(seeds))])
 		}
 	}
 	if len(seen) == 0 {
