@@ -194,6 +194,18 @@ func TestScriptsOfElections(t *testing.T) {
 			w.until(func() bool { return !a.isUp })
 			w.require(b.redis.acceptsWrites(), "the successor accepts writes")
 		}},
+		{"the primary is cut off as it starts the first generation", two, func(w *world, a, b, c *unit) {
+			w.addThirdUnit()
+			w.settle(30*second, 0)
+			w.hasQuorum = true
+			w.before("JOIN", func() { w.running.sleep(8 * second) })
+			w.plan(w.planned, nil)
+			w.until(a.redis.isOpen)
+			w.trap = nil
+			a.isolate(8 * second)
+			w.settle(30*second, untilFenced)
+			w.require(w.lastWriter != a, "its successor keeps the writes since")
+		}},
 		{"departing units leave the generation at once", fiveWithQuorum, func(w *world, a, b, c *unit) {
 			w.lasting(20 * second) // So the charm does not remove them yet.
 			w.scale(3)

@@ -66,7 +66,9 @@ func (k *task) replicateIfUnchecked(ctx context.Context, primary string) error {
 func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
-	if all.votes().Latest() > 0 {
+	// A primary that has served all along has not lost a record, and must not yield to a generation that never had its writes.
+	latest := all.votes().Latest()
+	if latest > 0 && (k.unit.isLockedOut() || !all.votes().LackMajority()) {
 		return k.awaitQuorum(ctx, all)
 	}
 	// Before the first election there is no list of voting members, so treat every unit as a member.
@@ -74,18 +76,18 @@ func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool)
 	k.report(&Status{Silent: all.votes().missing(members)})
 	// Require replies from a majority. This unit may have lost its volume, and with it the state of an earlier election. The
 	// unreachable units might be the only ones that still know of that election.
-	if k.unit.IsClosed() && !k.isMajorityBlank(ctx, all.votes()) {
+	if k.unit.isLockedOut() && !k.isMajorityBlank(ctx, all.votes()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
 	}
 	// Wait until all units are ready. A unit that missed the first election would have no saved election state, and the votes of
 	// such units are ignored in a failover.
-	if !all.ready().votes().AllowFirstGeneration(k.existing()) || !hasCompleteAOF || !c.IsPlanned() || !k.isAdvertised(ctx) {
+	if len(all.ready().votes().missing(members)) > 0 || !hasCompleteAOF || !c.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
 	}
 	return k.whilePaused(ctx, func() error {
-		g := Generation{1, c.Host, slices.Sorted(slices.Values(k.existing()))}
+		g := Generation{latest + 1, c.Host, slices.Sorted(slices.Values(k.existing()))}
 		if _, err := k.unit.open(ctx, c, g, own); err != nil {
 			return err
 		}

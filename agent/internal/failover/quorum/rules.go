@@ -139,9 +139,14 @@ func (all Votes) Supersede(g Generation) bool {
 	return slices.ContainsFunc(all, func(each Vote) bool { return each.Record.Joined.Number > g.Number })
 }
 
-// AllowFirstGeneration reports whether all units have replied and none knows of an earlier election.
-func (all Votes) AllowFirstGeneration(existing []string) bool {
-	return all.Latest() == 0 && len(all.missing(existing)) == 0
+// LackMajority reports whether no generation that these units have joined has had a majority of its members, provided that the blank
+// ones have not lost their volumes. That happens if the primary is cut off just as it starts the first generation.
+func (all Votes) LackMajority() bool {
+	blank := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return !each.Record.IsBlank() })
+	return !slices.ContainsFunc(all, func(each Vote) bool {
+		members := each.Record.Joined.Members
+		return !each.Record.IsBlank() && !blank.IsMajority(members, members)
+	})
 }
 
 // NextMembers returns the members for the generation after g: removed units are dropped, and new units that have joined g are

@@ -20,11 +20,18 @@ func TestOffsetFollowsTheStreamUntilTheUnitHasLeftItsGeneration(t *testing.T) {
 	}
 }
 
-func TestOneRecordRulesOutAFirstGeneration(t *testing.T) {
-	for number, want := range []bool{true, false} {
-		votes := Votes{{Host: "a"}, {Host: "b", Record: Record{Joined: Generation{Number: number}}}}
-		if votes.AllowFirstGeneration([]string{"a", "b"}) != want {
-			t.Errorf("with generation %d: %t", number, !want)
+func TestGenerationLacksMajorityOnlyIfMostOfItsMembersAreBlank(t *testing.T) {
+	joined := Record{Joined: Generation{1, "a", []string{"a", "b", "c"}}}
+	for name, test := range map[string]struct {
+		votes Votes
+		want  bool
+	}{
+		"only its primary":     {Votes{{Host: "a", Record: joined}, {Host: "b"}, {Host: "c"}}, true},
+		"one member is silent": {Votes{{Host: "a", Record: joined}, {Host: "b"}}, false},
+		"units that are new":   {Votes{{Host: "a", Record: joined}, {Host: "b"}, {Host: "d"}, {Host: "e"}}, false},
+	} {
+		if test.votes.LackMajority() != test.want {
+			t.Errorf("%s: %t", name, !test.want)
 		}
 	}
 }

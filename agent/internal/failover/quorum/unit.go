@@ -134,6 +134,12 @@ func (u *Unit) IsWaiting() bool {
 	return found != nil && found.IsWaiting
 }
 
+func (u *Unit) isLockedOut() bool {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	return u.redis.isLockedOut
+}
+
 func (u *Unit) reset(next process) {
 	u.redis = next
 	u.publish()
@@ -354,6 +360,9 @@ func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, proces
 			return errNotReady
 		} else if p.id != processID {
 			return errRestarted
+		} else if u.record.IsBlank() && !p.isLockedOut && p.info.PrimaryHost != g.Primary {
+			// A failover before the first generation has had no election that could stop that primary.
+			return errors.New("it does not replicate from that primary")
 		} else if p.progress.IsAttached && u.record.Joined.Number == g.Number {
 			// The primary repeats a slow request. Reconnecting would make it refuse writes, if this is its only replica so far.
 			return nil
