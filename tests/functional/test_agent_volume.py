@@ -75,6 +75,16 @@ def accepts_writes(node: Node) -> bool:
     return bool(node.client().set("probe", "1"))
 
 
+def wait_for_copy(replica: Node) -> None:
+    """Wait until the replica of two units, which is never eligible, could be handed over to."""
+
+    def has_copy() -> bool:
+        is_stored = replica.redis.view().is_aof_complete or not replica.config.persists
+        return replica.has_stream() and is_stored and not is_published_as_full(replica)
+
+    wait_until(has_copy, f"{replica.host} has stored the data")
+
+
 def mount_tmpfs(node: Node, size_bytes: int = VOLUME_BYTES) -> None:
     options = f"size={size_bytes}"
     subprocess.run(["mount", "-t", "tmpfs", "-o", options, "v", volume(node)], check=True)
@@ -318,7 +328,7 @@ def test_drained_queue_does_not_fill_the_volume(form):
     for node in (primary, replica):
         wait_for_log(node, "rewritten to free space")
         assert EXITED not in node.log("redis")
-    wait_until(cluster.is_settled, "the replica is eligible")
+    wait_until(cluster.is_settled, "the replica is in sync")
 
 
 @pytest.mark.extended
@@ -334,7 +344,7 @@ def test_stopped_replica_deletes_an_old_snapshot_but_not_what_is_set_aside(form)
     os.utime(snapshot, (0, 0))
     wait_until(lambda: accepts_writes(primary), "the primary accepts writes")
     replica.start_redis()
-    wait_for_eligibility(replica)
+    wait_for_copy(replica)
     assert replica.client().get("probe") and kept.exists()
 
 
@@ -350,7 +360,7 @@ def test_replica_that_cannot_persist_a_sync_from_the_socket_waits_before_the_nex
     wait_for_log(replica, "waiting: a full sync would fail")
     assert "to parser" in replica.log("redis")
     free(replica)
-    wait_for_eligibility(replica)
+    wait_for_copy(replica)
 
 
 @pytest.mark.extended
@@ -372,7 +382,7 @@ def test_cache_that_exceeds_its_volume_gets_in_sync(form):
     replica.kill("redis")
     replica.clear_logs()
     replica.start_redis()
-    wait_for_eligibility(replica)
+    wait_for_copy(replica)
     assert "No space left" not in replica.log("redis")
 
 
@@ -694,6 +704,17 @@ def test_three_units_make_room_in_turn_for_data_that_no_rewrite_fits_beside(form
     for node in cluster.nodes.values():
         assert "growth is stopped" not in node.log("redis")
     assert_no_rewrite_has_failed(cluster)
+
+
+@pytest.mark.extended
+def test_primary_of_two_units_hands_over_to_its_replica_that_has_room(form):
+    cluster = form(2)
+    old, roomy = cluster.nodes.values()
+    with no_writes_lost(cluster):
+        old.client().set("large", os.urandom(3 * FULL_BELOW))
+        fill(old, leaving=2 * FULL_BELOW)
+        wait_until(lambda: cluster.named == {roomy.host}, "the replica with room is the primary")
+    wait_until(lambda: accepts_writes(roomy), "writes are accepted")
 
 
 @pytest.mark.extended

@@ -420,8 +420,9 @@ def _is_settled(views: Mapping[str, tuple[RedisView, SentinelView]]) -> bool:
     if len(primaries) != 1:
         return False
     (primary,) = primaries
+    is_pair = len(views) == 2  # Only a handover makes its replica eligible.
     return all(
-        node.settings["replica-priority"] == str(ELIGIBLE)
+        (is_pair or node.settings["replica-priority"] == str(ELIGIBLE))
         and (node.is_primary if host == primary else node.link_up and node.primary_host == primary)
         and (host != primary or node.connected_replicas >= len(views) - 1)
         and not node.is_rewriting_aof
@@ -430,7 +431,8 @@ def _is_settled(views: Mapping[str, tuple[RedisView, SentinelView]]) -> bool:
         and not sentinel.primary_down_ms
         and sentinel.others == views.keys() - {host}
         and {r.host for r in sentinel.replicas} == views.keys() - {primary}
-        and all(r.priority == ELIGIBLE and r.link_up and not r.down for r in sentinel.replicas)
+        and all(r.link_up and not r.down for r in sentinel.replicas)
+        and (is_pair or all(r.priority == ELIGIBLE for r in sentinel.replicas))
         for host, (node, sentinel) in views.items()
     )
 

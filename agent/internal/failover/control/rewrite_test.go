@@ -181,6 +181,16 @@ func TestPrimaryHandsOverBeforeGrowthStopsToAReplicaWithRoom(t *testing.T) {
 	}
 }
 
+func TestPrimaryOfTwoUnitsHandsOverForRoomAlthoughItsReplicaIsNotEligible(t *testing.T) {
+	u := withData(t, a, 460, 790)
+	u.Cluster.Peers, u.others.Redis = []string{a, b}, u.others.Redis[:1]
+	u.Sentinel = reports(a, a, withReplica(b, config.NotEligible))
+	u.Sentinel.DownAfterMS, u.others.Redis[0].Priority = 2000, config.NotEligible
+	if !u.decides(HandOver) {
+		t.Error("growth stops beside a replica with room")
+	}
+}
+
 func TestReplicaReplacesItsAOFBeforeGrowthStopsIfThatGainsEnough(t *testing.T) {
 	for dataMiB, isReplaced := range map[int]bool{200: false, 460: true, 600: false} {
 		if withData(t, b, dataMiB, 700).decides(ReplaceAOF) != isReplaced {

@@ -163,18 +163,18 @@ func (t *tick) cacheLacksFile(primary *topology.Redis) bool {
 	return !t.Cluster.Persists() && v.Data == topology.NoData && (isTooSmall || t.since(v.ErrorAt) < 2*maxVolumeRetry)
 }
 
-// handOverForRoom moves the primary role to an eligible replica: any if the volume is full, and before that one that has room.
+// handOverForRoom moves the primary role to a replica: any eligible one if the volume is full, and before that one that has room.
 func (t *tick) handOverForRoom() {
 	c, r, m := t.Cluster, &t.Redis, &t.Memory
 	isTarget := func(each topology.KnownNode) bool { return each.Priority == config.Eligible && each.IsUp() }
-	isPossible := !r.AOFRewriting && !t.Process.IsStopping && t.Sentinel.IsSteady(c.Host) && slices.ContainsFunc(t.Sentinel.Replicas, isTarget)
+	isPossible := !r.AOFRewriting && !t.Process.IsStopping && t.Sentinel.IsSteady(c.Host) && len(t.Sentinel.Replicas) > 0
 	a := Action{Kind: HandOver}.info("volume: a replica has become the primary")
 	switch {
 	case !isPossible || t.since(m.requestedAt) < FailoverRetry:
 		return
 	case t.lacksVolume():
 		// Sentinel itself replaces a primary that answers MISCONF.
-		if !r.IsFenced() || t.since(m.volume.lacking.since) < volumeHandoverDelay {
+		if !r.IsFenced() || t.since(m.volume.lacking.since) < volumeHandoverDelay || !slices.ContainsFunc(t.Sentinel.Replicas, isTarget) {
 			return
 		}
 	case !m.IsShortOfRoom() || t.Volume.FreeBytes >= t.Volume.SizeBytes/9*2 || t.needsMeasurement():
@@ -183,7 +183,7 @@ func (t *tick) handOverForRoom() {
 		return
 	default:
 		for _, other := range t.peers().Redis {
-			if other.IsInSyncWith(c.Host) && other.IsEligible() && !other.IsShortOfRoom && !other.AOFRewriting {
+			if other.IsInSyncWith(c.Host) && other.MayBeHandedOverTo(c) && !other.IsShortOfRoom && !other.AOFRewriting {
 				a.Hosts = append(a.Hosts, other.Host)
 			}
 		}
