@@ -23,7 +23,7 @@ ARCHIVE_LIMIT_S = 120.0
 STABLE_S = 5.0
 MAX_STARTS = 10
 NO_WRITES = re.compile(
-    r"rejects writes|Writes are (refused|held)|Too few replicas|"
+    r"rejects (writes|new data)|Writes are (refused|held)|Too few replicas|"
     r"(The p|P)rimary .* (is down|cannot)"
 )
 """Matches the application statuses that say that writes fail."""

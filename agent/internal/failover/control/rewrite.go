@@ -34,8 +34,9 @@ type rewriteMemory struct {
 	isShort, stopsGrowth, allowsAutoRewrites bool
 }
 
-// StopsGrowth reports whether a primary must refuse what adds data.
-func (m Memory) StopsGrowth() bool { return m.volume.rewrite.stopsGrowth }
+// StopsGrowth reports whether a primary must refuse what adds data. On a full volume the fence does that, and unlike maxmemory it
+// admits transactions that only read.
+func (m Memory) StopsGrowth() bool { return m.volume.rewrite.stopsGrowth && !m.LacksVolume() }
 
 // AllowsAutoRewrites reports whether the volume has room for any rewrite that Redis may start by itself.
 func (m Memory) AllowsAutoRewrites() bool { return m.volume.rewrite.allowsAutoRewrites }

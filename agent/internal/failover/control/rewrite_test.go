@@ -43,6 +43,7 @@ func TestGrowthStopsBelowAFifthOnlyIfNoRewriteFits(t *testing.T) {
 	}{
 		"a fifth is free": {800, 803, false, nil},
 		"less is free":    {800, 804, true, nil},
+		"it is full":      {800, 990, false, []Kind{SetGuard, NotifyCharm}},
 		"a rewrite fits":  {100, 850, false, []Kind{RewriteAOF}},
 		"it only just is": {120, 850, true, []Kind{RewriteAOF}},
 	} {
