@@ -51,7 +51,9 @@ def client_users(cluster: Cluster) -> dict[tuple[str, str], list[str]]:
     for unit in cluster.units():
         for kind in ("redis", "sentinel"):
             rules = acl_list(cluster, unit, kind)
-            found[unit, kind] = [rule for rule in rules if rule.split()[1] not in system_users]
+            # An elected primary also has replication/GENERATION.
+            named = ((rule.split()[1].partition("/")[0], rule) for rule in rules)
+            found[unit, kind] = [rule for name, rule in named if name not in system_users]
     return found
 
 
