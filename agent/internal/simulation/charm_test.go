@@ -225,10 +225,13 @@ func (w *world) lacksRoomToReplace(primary *unit) bool {
 	return !w.isVolatile && !primary.hasReturnedEmpty() && !slices.ContainsFunc(w.plannedUnits(), hasRoom)
 }
 
-// removeUnits models leaving_steps: a unit that a running failover has promoted stays.
+// removeUnits models leaving_steps: a unit stays while a running failover has promoted it, or its own Sentinel runs one.
 func (w *world) removeUnits() {
-	isPromoted := func(host string) bool { return w.at(host).redis.isPrimary() && w.failoverLeader() != nil }
-	if len(w.leaving) > 0 && !slices.ContainsFunc(w.leaving, isPromoted) {
+	isNeeded := func(host string) bool {
+		u := w.at(host)
+		return u.redis.isPrimary() && w.failoverLeader() != nil || u.sentinel != nil && u.sentinel.stage != idle
+	}
+	if len(w.leaving) > 0 && !slices.ContainsFunc(w.leaving, isNeeded) {
 		w.plan(w.planned, nil)
 		for _, u := range w.units[len(w.planned):] {
 			u.stopPod()
