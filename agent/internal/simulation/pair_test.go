@@ -81,6 +81,13 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			w.until(func() bool { return a.redis.guard == 0 })
 			a.staysPrimary()
 		}},
+		{"it leaves while the replica is stalled, and cannot withdraw", three, func(w *world, a, b, c *unit) {
+			b.redis.stalledUntil = w.lasting(10 * second)
+			w.scale(2)
+			w.runFor(8 * second)
+			w.require(a.redis.guard == 1, "the primary keeps its guard")
+			w.settle(30*second, 0)
+		}},
 		{"an isolated primary is made the only unit", three, func(w *world, a, b, c *unit) {
 			a.isolate(25 * second)
 			w.scale(1)

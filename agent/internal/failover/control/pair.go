@@ -63,7 +63,8 @@ func (t *tick) lowestGuard(peers *topology.Survey) int {
 	mayBePromoted := func(host string) bool {
 		other := peers.RedisAt(host)
 		hasAnswered := other.Reply == topology.Replied || other.Reply == topology.Refused
-		return other.IsPrimary() || other.IsEligible() || !hasAnswered && slices.Contains(t.Cluster.Leaving, host)
+		isStalled := peers.SentinelAt(host).Host == host // Otherwise a remaining unit withdraws by itself, if it runs.
+		return other.IsPrimary() || other.IsEligible() || !hasAnswered && (isStalled || slices.Contains(t.Cluster.Leaving, host))
 	}
 	if t.keepsGuard() && slices.ContainsFunc(t.otherUnits(), mayBePromoted) {
 		return 1
