@@ -713,6 +713,7 @@ WHY_PREFIX_CHANGED = "a request has changed its key prefix (resource); its user 
 WHY_QUORUM_NEEDS_PERSISTENCE = "it needs persistence"
 WHY_QUORUM_NEEDS_UNITS = "it needs three units or more"
 WHY_QUORUM_READ_ONLY = "the application is read-only"
+WHY_STILL_GUARDED = "the primary keeps its write guard until the departing units have answered"
 WHY_QUORUM_STARTS = "it starts when all units answer each other on port {port}"
 WHY_QUORUM_AWAITS_REFRESH = "it starts after the refresh"
 WHY_NO_VOTE = "no answer from {units} on port {port}"

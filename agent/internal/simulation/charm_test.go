@@ -32,12 +32,15 @@ func (u *unit) configFor(planned, leaving []string) *config.Cluster {
 }
 
 // activate models decisions/cluster/failover_quorum.py.
-func (w *world) activate() {
-	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 {
+func (w *world) activate() (hasChanged bool) {
+	before, primary := w.activation, w.agreedPrimary()
+	isGuarded := len(w.leaving) > 0 && (primary == nil || !primary.redis.isPrimary() || primary.redis.guard > 0)
+	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 && !isGuarded {
 		w.activation = ""
-	} else if w.activation == "" {
+	} else if w.activation == "" && len(w.planned) >= 3 {
 		w.activation = strconv.Itoa(w.newID())
 	}
+	return w.activation != before
 }
 
 func (u *unit) writeSentinelConf(primary *unit) {
@@ -96,6 +99,9 @@ func (w *world) agreedPrimary() *unit {
 
 // runCharm models decisions/cluster/failover.py. It acts only between faults, when the charm sees every unit but one on a lost node.
 func (w *world) runCharm() {
+	if w.activate() {
+		w.plan(w.planned, w.leaving)
+	}
 	isBusy := func(u *unit) bool { return w.now >= u.lostUntil && (u.sentinel == nil || u.sentinel.stage != idle) }
 	switch primary := w.agreedPrimary(); {
 	case w.now <= w.faultsUntil || w.hook != nil && !w.hook.isDone || slices.ContainsFunc(w.plannedUnits(), isBusy):

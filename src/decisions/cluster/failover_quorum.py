@@ -40,7 +40,9 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     may_be_on = (view.recorded.is_on or _may_start(state)) and not view.unreachable
     is_on = view.is_wanted and may_be_on and _obstacle(state) is None
-    if is_on != view.recorded.is_on:
+    if view.is_wanted and view.recorded.is_on and _scale_down_needs_election(state):
+        yield Requeue(messages.WHY_STILL_GUARDED)
+    elif is_on != view.recorded.is_on:
         record = Activation(view.recorded.number + is_on, is_on, int(state.now_s) * is_on)
         yield SetAppData(c.QUORUM_KEY, record.encode())
     elif _is_first_election_due(state) and not _is_overdue(state, state.planned):
@@ -48,6 +50,16 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield Requeue(messages.WHY_QUORUM_STARTS.format(port=c.QUORUM_PORT))
     elif silent := _silent_members(state):
         yield Requeue(_no_answer(state, silent))
+
+
+def _scale_down_needs_election(state: ClusterState) -> bool:
+    """Whether too few units will remain, but Sentinel could still promote one that is behind.
+
+    The primary keeps its write guard for as long as that is possible.
+    """
+    primary = state.redis.get(primary_of(state) or "")
+    is_shrinking = len(state.planned) < MIN_UNITS and bool(state.leaving) and not state.is_leaving
+    return is_shrinking and (primary is None or primary.write_guard > 0)
 
 
 def _may_start(state: ClusterState) -> bool:
