@@ -175,7 +175,10 @@ func (r *redis) answerACL(c node.Command) any {
 	case c[1] == "GETUSER":
 		return errorReply("redis: nil")
 	case c[1] == "SETUSER" && !exists:
-		if name != r.lastUser { // The same user returns without an election if the reply to its deletion is lost.
+		// The same user returns without an election if the reply to its deletion is lost. And a pod that froze after its election
+		// opens a generation that a majority has left, as a stale leader does in Raft.
+		isLater := func(u *unit) bool { return u.volume.record.Joined.Number > r.volume.record.Joined.Number }
+		if name != r.lastUser && 2*count(r.units, isLater) <= len(r.volume.record.Joined.Members) {
 			r.checkConfirmedWrites()
 		}
 		r.users, r.lastUser = append(r.users, name), name

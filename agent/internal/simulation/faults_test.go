@@ -34,8 +34,8 @@ var (
 			u.redis.stalledUntil = u.lasting(d * oneOf[time.Duration](u.world, 1, 3))
 		}},
 		{"pod freezes", 0, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d * 7 / 5) }},
-		// The write that it had not sent, and the one that has queued up.
-		{"pod freezes beyond the limit", 2 * step, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(stallLimit + d) }},
+		// The write that it had not sent, the one that has queued up, and one before its agent's tick.
+		{"pod freezes beyond the limit", 3 * step, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(stallLimit + d) }},
 		{"volume fails", step, func(u *unit, d time.Duration) {
 			u.volume.fullUntil = u.lasting(d)
 			u.redis.log()

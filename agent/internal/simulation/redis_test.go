@@ -93,7 +93,7 @@ func (r *redis) hasLockHolder(except string) bool {
 }
 
 func (r *redis) run() {
-	if r.wasAccepting && r.since(r.ranAt) > step {
+	if r.wasAccepting && r.since(r.ranAt) > step && !r.isFull() {
 		r.acknowledge(r.riskOfQueuedWrite()) // It comes before any other request, and before the guard is checked again [queue].
 	}
 	r.ranAt = r.now

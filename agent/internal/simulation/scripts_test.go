@@ -180,6 +180,14 @@ func TestScriptsOfRareRules(t *testing.T) {
 			a.volume = volume{}
 			w.settle(reviveAfter+30*second, anyLoss)
 		}},
+		{"a primary that wakes during its failover fences itself", three, func(w *world, a, b, c *unit) {
+			a.frozenUntil = w.lasting(time.Minute)
+			w.untilStage(electing)
+			a.frozenUntil, w.faultsUntil = w.now, w.now
+			w.runFor(3 * step)
+			w.require(a.setAt(config.GuardSetting, config.StartGuard) >= 0, "its agent has raised the fence")
+			w.settle(30*second, 2*step)
+		}},
 		{"the isolated target of a handover stops accepting writes", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
 			w.until(func() bool { return w.lastWriter == b })

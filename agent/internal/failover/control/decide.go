@@ -106,7 +106,7 @@ func (t *tick) remember() {
 	if local := (localState{r.Role, r.PrimaryHost, r.Guard, r.Priority, r.IsLocked}); local != m.local {
 		m.local, m.ChangedAt = local, t.now
 	}
-	m.stall = stallMemory{repliedAt: t.now}
+	m.stall = stallMemory{repliedAt: t.now, hasOutlasted: t.hasOutlastedLimit()}
 	m.aof.Observe(&r.Info)
 	m.HasLoaded = m.HasLoaded || !r.Loading
 	if r.IsReplica() {

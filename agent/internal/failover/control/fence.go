@@ -78,7 +78,7 @@ func (t *tick) reasonsToFence() (found Reasons) {
 	if t.checkExternalReplicas() {
 		found |= ExternalReplicas
 	}
-	if t.checkStalledFailover() || !t.Redis.IsFenced() && t.hasSwitchedAway(t.Sentinel) {
+	if t.checkStalledFailover() || t.Memory.stall.hasOutlasted || !t.Redis.IsFenced() && t.hasSwitchedAway(t.Sentinel) {
 		found |= FailingOver
 	}
 	if found != 0 {

@@ -45,8 +45,17 @@ func TimerMS(c *config.Cluster, s topology.Sentinel, isBusy func() bool) int {
 }
 
 type stallMemory struct {
-	repliedAt time.Time
-	isStalled bool // the last request got no reply
+	repliedAt    time.Time
+	isStalled    bool // the last request got no reply
+	hasOutlasted bool
+}
+
+// hasOutlastedLimit reports whether the primary has just continued after a stall beyond the limit, as when its agent was frozen too.
+// The Sentinels may be replacing it. That holds until it is fenced.
+func (t *tick) hasOutlastedLimit() bool {
+	m := &t.Memory.stall
+	isLate := !m.repliedAt.IsZero() && t.since(m.repliedAt) > t.Cluster.StallLimit()+t.Cluster.Limits.CheckInterval
+	return (isLate || m.hasOutlasted) && t.Cluster.HasGuard() && t.Redis.IsPrimary() && !t.Redis.IsFenced()
 }
 
 // endStall kills a stalled primary that is about to be replaced: for the length of the stall, or because it was cut off too.
