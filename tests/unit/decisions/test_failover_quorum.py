@@ -194,6 +194,7 @@ def test_departing_leader_only_turns_quorum_off_for_too_few_units():
 def test_scale_down_to_two_units_keeps_election_while_primary_has_write_guard():
     shrinking = replace(state(), planned=(H0, H1), leaving=frozenset({H2}))
     assert [type(step) for step in failover_quorum.leader_steps(shrinking)] == [Requeue]
-    unguarded = with_redis(shrinking, h0=replace(shrinking.redis[H0], write_guard=0))
+    settings = {**shrinking.redis[H0].settings, "min-replicas-to-write": "0"}
+    unguarded = with_redis(shrinking, h0=replace(shrinking.redis[H0], settings=settings))
     assert recorded(unguarded) == Activation(1, False)
     assert recorded(replace(shrinking, leaving=frozenset())) == Activation(1, False)

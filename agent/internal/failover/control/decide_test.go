@@ -46,6 +46,9 @@ func healthyUnit(t *testing.T, primary string) *unit {
 // tick decides once, with or without replies of the other pods.
 func (u *unit) tick(replies *topology.Survey) Decision {
 	u.now = u.now.Add(time.Millisecond)
+	if u.Redis.Reply == topology.Replied {
+		u.memory.stall.repliedAt = u.now // A test that advances the clock leaves out the ticks in between.
+	}
 	u.Peers, u.Primary = replies, replies
 	d := Decide(&u.Snapshot, u.memory, u.now)
 	u.memory = d.Memory
