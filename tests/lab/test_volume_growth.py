@@ -51,6 +51,8 @@ def test_clients_get_out_of_a_volume_that_they_have_filled(tmp_path: Path, units
             print(f"{shape}, compression {compression}: the data is {share:.0%} of the volume")
             assert share > (0.7 if compression == 1 else 1.2)
             cluster.wait_for_status(APP, "blocked", "Redis rejects new data, the volume of")
+            # A former primary may have run out of space before its turn to replace its file.
+            cluster.until(lambda: cluster.problems(units))
             if (shape, compression) == ("store", 1):
                 # No replica has room for a full sync beside its own file.
                 with cluster.restarting("redis", *cluster.alive()):
