@@ -122,6 +122,11 @@ func (k *controller) step(ctx context.Context) time.Duration {
 		return poll.Aligned(checkInterval)
 	}
 	primary, err := k.findPrimary(ctx)
+	// One of two Sentinels is no majority, and replaces a lost primary only by force-failover.
+	hasReplaced := k.downPrimary != "" && k.downPrimary != c.Host && own.IsSteady(c.Host)
+	if err != nil && len(c.Peers) == 2 && hasReplaced {
+		primary, err = c.Host, nil
+	}
 	k.failures.Record(err, "primary Service: it stays as it is until the primary is known")
 	if err == nil && c.IsUnit(primary) && (!isCurrent(primary) || k.mayBeUnelected()) {
 		if delay, isWithheld := k.withhold(ctx, primary); isWithheld {
