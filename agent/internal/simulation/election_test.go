@@ -206,6 +206,15 @@ func TestScriptsOfElections(t *testing.T) {
 			w.settle(30*second, untilFenced)
 			w.require(w.lastWriter != a, "its successor keeps the writes since")
 		}},
+		{"a primary whose file is suspended is elected again", withQuorum, func(w *world, a, b, c *unit) {
+			a.agent.isSuspended, a.redis.guard = true, config.StartGuard
+			a.do(func(ctx context.Context) {
+				a.agent.ApplyAll(ctx, &control.Snapshot{Cluster: a.cluster, Redis: a.redis.state()}, []control.Action{{Kind: control.SuspendAOF}})
+			})
+			_, err := a.ask("PROMISE", quorum.Generation{Number: 9, Primary: b.host, Members: w.planned}, "")
+			a.runLateTask(control.Action{Kind: control.Campaign})
+			w.require(err == nil && !a.redis.hasAOF && a.redis.isOpen(), "it accepts replicas")
+		}},
 		{"departing units leave the generation at once", fiveWithQuorum, func(w *world, a, b, c *unit) {
 			w.lasting(20 * second) // So the charm does not remove them yet.
 			w.scale(3)

@@ -36,7 +36,7 @@ func (t *tick) elect() {
 		task = Maintain
 	case q.IsBlank && idleFor >= admissionInterval:
 		task = Bootstrap
-	case q.IsOpen || q.IsBlank || !q.HasCompleteAOF:
+	case q.IsOpen || q.IsBlank || !q.HasCompleteAOF && !r.HasSuspendedAOF:
 	case q.IsChosen || idleFor >= waiting && t.isUndisputed():
 		// An election by any other unit would disconnect the replicas from the real primary.
 		task = Campaign

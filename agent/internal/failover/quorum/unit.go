@@ -401,7 +401,10 @@ func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted 
 		case !p.info.IsMaster() || u.record.Joined.Number != voted.Vote.Record.Joined.Number:
 			return errors.New("this Redis is no longer the primary")
 		case !p.aof.IsComplete:
-			return errors.New("its append-only file is not complete")
+			// A suspended file lacks no write. That primary needs its replicas to hand over.
+			if seen, err := node.LocalRedis(c).Observe(ctx); !seen.HasSuspendedAOF {
+				return errlog.Join(errors.New("its append-only file is not complete"), err)
+			}
 		}
 		if err := u.fence(ctx, c, c.Host); err != nil {
 			return err
