@@ -188,6 +188,18 @@ func TestScriptsOfRareRules(t *testing.T) {
 			w.require(a.setAt(config.GuardSetting, config.StartGuard) >= 0, "its agent has raised the fence")
 			w.settle(30*second, 2*step)
 		}},
+		{"one that no replica could replace goes on after a long stall", withQuorum, func(w *world, a, b, c *unit) {
+			for _, replica := range []*unit{b, c} {
+				replica.stopPod()
+				w.until(func() bool { return !replica.isUp })
+				replica.isolate(3 * time.Minute)
+				w.runFor(20 * second)
+			}
+			a.redis.stalledUntil = w.lasting(20 * second)
+			w.runFor(25 * second)
+			w.require(a.redis.acceptsWrites(), "it accepts writes")
+			w.settle(60*second, 0)
+		}},
 		{"the isolated target of a handover stops accepting writes", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
 			w.until(func() bool { return w.lastWriter == b })

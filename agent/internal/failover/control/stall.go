@@ -55,7 +55,8 @@ type stallMemory struct {
 func (t *tick) hasOutlastedLimit() bool {
 	m := &t.Memory.stall
 	isLate := !m.repliedAt.IsZero() && t.since(m.repliedAt) > t.Cluster.StallLimit()+t.Cluster.Limits.CheckInterval
-	return (isLate || m.hasOutlasted) && t.Cluster.HasGuard() && t.Redis.IsPrimary() && !t.Redis.IsFenced()
+	mayBeReplaced := t.Cluster.HasGuard() && t.Redis.Guard > 0 // Without replicas, no majority may be there to lower the fence.
+	return (isLate || m.hasOutlasted) && mayBeReplaced && t.Redis.IsPrimary() && !t.Redis.IsFenced()
 }
 
 // endStall kills a stalled primary that is about to be replaced: for the length of the stall, or because it was cut off too.
