@@ -14,23 +14,26 @@ from tests.functional.helpers.real_cluster import wait_until
 
 @pytest.mark.parametrize("lags", [True, pytest.param(False, marks=pytest.mark.extended)])
 def test_primary_yields_only_if_replicas_kept_up(make_cluster: ClusterFactory, lags: bool):
-    cluster = make_cluster(2)
+    cluster = make_cluster(3)
     set_persistence(cluster, "durable")
     cluster.form()
-    old, (replica,) = cluster.primary_node, cluster.replica_nodes
+    old, replicas = cluster.primary_node, cluster.replica_nodes
     old.apply(largeBytes=1)
     cluster.replicate("first")
     if lags:
-        # The replica keeps its link and its priority, and applies nothing.
-        replica.freeze("redis")
+        # The replicas keep their links and their priority, and apply nothing.
+        old.client().config_set("min-replicas-max-lag", 3600)
+        for replica in replicas:
+            replica.freeze("redis")
         old.client().set("more than the socket buffers hold", bytes(24 << 20))
         cluster.write(old.host, "last")
     else:
         cluster.replicate("last")
     old.wait_for_check()
     os.kill(old.pid("redis"), signal.SIGKILL)
-    replica.thaw()
+    for replica in replicas:
+        replica.thaw()
     wait_for_log(old, "writes that its replicas may lack" if lags else "was asked to fail over")
-    expected = old if lags else replica
-    wait_until(lambda: cluster.named == {expected.host}, "the Sentinels agree")
+    expected = [{node.host} for node in ([old] if lags else replicas)]
+    wait_until(lambda: cluster.named in expected, "the Sentinels agree")
     wait_until(lambda: all("last" in cluster.keys(h) for h in cluster.hosts), "no write is lost")

@@ -27,6 +27,7 @@ from tests.functional.helpers.pod_agent import (
     wait_for_aof,
     wait_for_eligibility,
     wait_for_log,
+    wait_until_fit_for_handover,
 )
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
 
@@ -218,7 +219,7 @@ def outdated_replica(make_cluster: ClusterFactory, name: str) -> tuple[Node, Nod
     for each in (primary, node):
         each.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
         each.start_redis(root)
-    wait_for_eligibility(node)
+    wait_until_fit_for_handover(node)
     wait_until(lambda: primary.client().set("precious", 1), "the primary accepts writes")
     wait_for_local_data(cluster, node)
     node.kill("redis")
@@ -268,7 +269,7 @@ def test_module_without_error_handling_syncs_through_a_file(make_cluster: Cluste
     add_to_conf(node, f"loadmodule {module}")
     primary.client().config_set("rdb-key-save-delay", 300)
     node.start_redis()
-    wait_for_eligibility(node)
+    wait_until_fit_for_handover(node)
     assert node.client().dbsize() == KEYS + 1
     assert "Skipping diskless-load" in node.log("redis") and FROM_SOCKET not in node.log("redis")
     wait_until(lambda: not node.host_path(SNAPSHOT).exists(), "the snapshot is deleted")
@@ -290,7 +291,7 @@ def test_data_that_hardly_compresses_is_synced_uncompressed(make_cluster: Cluste
     node.start_redis()
     wait_until(lambda: setting(node, "rdbcompression") == "no", "the replica is prepared")
     remove_load_delay(node)
-    wait_for_eligibility(node)
+    wait_until_fit_for_handover(node)
     info = node.client().info()
     for size in (info["total_net_repl_input_bytes"], info["aof_base_size"]):
         assert size > compressed + padding // 2

@@ -13,8 +13,8 @@ from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     is_reachable,
     wait_for_aof,
-    wait_for_eligibility,
     wait_for_no_replicas,
+    wait_until_fit_for_handover,
 )
 from tests.functional.helpers.real_cluster import Node, wait_until
 
@@ -39,6 +39,7 @@ def test_interval_is_short_until_the_first_sync_unless_redis_conf_sets_it(
     wait_for_aof(replica)
     primary.client().config_set(SYNC_DELAY, 600)
     replica.kill("redis")
+    replica.clear_logs()
     wait_for_no_replicas(primary)
     replica.set(largeBytes=1)
     with replica.host_path(c.REDIS_CONF).open("a") as conf:
@@ -47,5 +48,5 @@ def test_interval_is_short_until_the_first_sync_unless_redis_conf_sets_it(
     wait_until(lambda: is_reachable(replica), "Redis is running")
     assert interval(replica) == during
     primary.client().config_set(SYNC_DELAY, 0)
-    wait_for_eligibility(replica)
+    wait_until_fit_for_handover(replica)
     assert interval(replica) == after

@@ -368,8 +368,8 @@ def test_backup_that_runs_out_of_memory_slows_no_writes(
 
 @pytest.mark.long
 def test_replica_far_behind_is_not_eligible(make_cluster: ClusterFactory):
-    cluster = make_cluster(2).form()
-    primary, replica = (each.client() for each in cluster.nodes.values())
+    cluster = make_cluster(3).form()
+    primary, replica = cluster.primary_node.client(), cluster.replica_nodes[0].client()
     primary.config_set("auto-aof-rewrite-percentage", 0, "min-replicas-max-lag", 3600)
     replica.client_pause(600_000, all=False)
     for _ in range(280):

@@ -94,6 +94,8 @@ def test_abort_acknowledges_no_write_if_sentinels_of_two_units_have_failed_over(
             has_stalled.set()
             waiting.send_command("SET", "sent in the pause", 1)
             node.freeze("redis")
+            # By themselves, they replace no stalled primary of two units.
+            wait_until(lambda: target.sentinel.failover() is None, "a Sentinel accepts a failover")
             wait_until(lambda: cluster.named == {target.host}, "the Sentinels fail over")
             node.thaw()
 

@@ -69,7 +69,7 @@ def test_replica_is_eligible_only_after_full_sync_is_persisted(real_cluster: Rea
 
 @pytest.mark.extended
 def test_eligible_replica_withdraws_while_it_loads_a_full_sync(make_cluster: ClusterFactory):
-    cluster = make_cluster(2).form()
+    cluster = make_cluster(3).form()
     primary, node = cluster.primary_node, cluster.nodes[cluster.replicas[0]]
     fill(primary)
     assert node.redis.view().priority == c.ELIGIBLE

@@ -103,6 +103,11 @@ def wait_for_eligibility(node: Node) -> None:
     wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, f"{node.host} is eligible")
 
 
+def wait_until_fit_for_handover(node: Node) -> None:
+    """Wait for the replica of two units, at the point where one of three becomes eligible."""
+    wait_for_log(node, "it takes over only in a handover")
+
+
 def wait_for_aof(node: Node) -> None:
     """Wait for the rewrite that follows a full sync."""
     wait_until(lambda: node.redis.view().is_aof_complete, f"the AOF of {node.host} is complete")
