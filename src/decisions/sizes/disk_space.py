@@ -63,6 +63,8 @@ def too_small_for_maxmemory(state: ClusterState) -> str | None:
     redis, size = state.own_redis, state.volume.size_bytes
     if redis is None or size is None or not state.config.persists:
         return None
+    if state.pod.memory.stops_growth:
+        return None  # That maxmemory follows the data, and the option may have none.
     needed = needed_for_maxmemory(redis)
     if size >= needed:
         return None

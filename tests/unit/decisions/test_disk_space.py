@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from core.parsers.options import Config
 from core.state import ClusterState
+from core.values.pod import MemoryReport
 from decisions import health
 from decisions.cluster import polling
 from decisions.sizes import disk_space
@@ -58,6 +59,13 @@ def test_default_volume_is_too_small_for_4_gib_container():
     cache = replace(seen, config=Config(persistence="none"))
     for other in (cache, state(1024, settings={"maxmemory": "0"})):
         assert disk_space.too_small_for_maxmemory(other) is None
+
+
+def test_maxmemory_that_stops_growth_does_not_size_the_volume():
+    seen = state(1024, settings={"maxmemory": str(650 * MIB)})
+    assert disk_space.too_small_for_maxmemory(seen)
+    stopped = seen.with_pod(memory=MemoryReport(stops_growth=True))
+    assert disk_space.too_small_for_maxmemory(stopped) is None
 
 
 def test_primary_with_full_volume_is_not_reported_down():
