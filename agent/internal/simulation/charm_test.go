@@ -34,7 +34,8 @@ func (u *unit) configFor(planned, leaving []string) *config.Cluster {
 // activate models decisions/cluster/failover_quorum.py.
 func (w *world) activate() (hasChanged bool) {
 	before, primary := w.activation, w.agreedPrimary()
-	isGuarded := len(w.leaving) > 0 && (primary == nil || !primary.redis.isPrimary() || primary.redis.guard > 0)
+	isGuarded := len(w.leaving) > 0 && (primary == nil || !primary.redis.isPrimary() || primary.redis.guard > 0 &&
+		(primary.id < len(w.planned) || primary.redis.guard < config.StartGuard))
 	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 && !isGuarded {
 		w.activation = ""
 	} else if w.activation == "" && len(w.planned) >= 3 {

@@ -88,6 +88,15 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			w.require(a.redis.guard == 1, "the primary keeps its guard")
 			w.settle(30*second, 0)
 		}},
+		{"only a departing replica still has its volume", withQuorum, func(w *world, a, b, c *unit) {
+			a.replacePod(5 * second)
+			c.replacePod(5 * second)
+			a.volume, c.volume = volume{}, volume{}
+			w.scale(1)
+			w.until(b.redis.isPrimary)
+			w.require(!w.runUntil(500*ms, b.redis.acceptsWrites), "it accepts no write without its election")
+			w.until(func() bool { return a.redis.acceptsWrites() })
+		}},
 		{"an isolated primary is made the only unit", three, func(w *world, a, b, c *unit) {
 			a.isolate(25 * second)
 			w.scale(1)

@@ -55,11 +55,15 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def _scale_down_needs_election(state: ClusterState) -> bool:
     """Whether too few units will remain, but Sentinel could still promote one that is behind.
 
-    The primary keeps its write guard for as long as that is possible.
+    The primary keeps its write guard for as long as that is possible. A departing one that is
+    fenced may have the only data left, and would never win an election.
     """
-    primary = state.redis.get(primary_of(state) or "")
-    is_shrinking = len(state.planned) < MIN_UNITS and bool(state.leaving) and not state.is_leaving
-    return is_shrinking and (primary is None or primary.write_guard > 0)
+    if len(state.planned) >= MIN_UNITS or not state.leaving or state.is_leaving:
+        return False
+    if (host := primary_of(state)) is None:
+        return True
+    primary = state.redis[host]
+    return primary.write_guard > 0 and not (host in state.leaving and primary.is_guarded)
 
 
 def _may_start(state: ClusterState) -> bool:

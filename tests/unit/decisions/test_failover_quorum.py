@@ -198,3 +198,10 @@ def test_scale_down_to_two_units_keeps_election_while_primary_has_write_guard():
     unguarded = with_redis(shrinking, h0=replace(shrinking.redis[H0], settings=settings))
     assert recorded(unguarded) == Activation(1, False)
     assert recorded(replace(shrinking, leaving=frozenset())) == Activation(1, False)
+
+
+def test_fenced_departing_primary_ends_election():
+    shrinking = replace(state(), planned=(H1,), leaving=frozenset({H0, H2}), host=H1)
+    settings = {**shrinking.redis[H0].settings, "min-replicas-to-write": "1000"}
+    fenced = with_redis(shrinking, h0=replace(shrinking.redis[H0], settings=settings))
+    assert recorded(fenced) == Activation(1, False)

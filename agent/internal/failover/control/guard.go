@@ -20,7 +20,7 @@ func (t *tick) adjustGuard() {
 	case r.Guard > c.MinReplicas:
 		// A guard that is not met may be all that stops a replaced primary.
 		peers := t.peers()
-		if peers != nil && r.Guard > t.lowestGuard(peers) && (r.GoodReplicas >= r.Guard || !mayBeSuperseded(c.Host, peers.Sentinels)) {
+		if peers != nil && !t.Quorum.IsClosed && r.Guard > t.lowestGuard(peers) && (r.GoodReplicas >= r.Guard || !mayBeSuperseded(c.Host, peers.Sentinels)) {
 			t.do(Action{Kind: SetGuard, Value: t.lowestGuard(peers)})
 		}
 		t.again(waiting)

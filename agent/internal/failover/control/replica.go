@@ -181,6 +181,8 @@ func (t *tick) resetGuard() (isSet bool) {
 	r, usual := &t.Redis, t.Cluster.MinReplicas
 	if t.Memory.StandbyEpoch.IsReadOnly() {
 		usual = config.StartGuard
+	} else if t.Cluster.FailoverQuorum != "" {
+		usual = max(usual, 1) // In a scale-down too, it accepts no write before its election.
 	}
 	if r.Guard == usual {
 		return true
