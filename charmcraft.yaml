@@ -42,11 +42,14 @@ parts:
     charm-binary-python-packages:
       - annotated-types
       - async-timeout
+      - boto3
+      - botocore
       - cffi
       - charmlibs-interfaces-tls-certificates
       - cronsim
       - cryptography
       - jinja2
+      - jmespath
       - markupsafe
       - msgspec
       - object-storage-charmlib
@@ -59,11 +62,16 @@ parts:
       - pycparser
       - pydantic
       - pydantic-core
+      - python-dateutil
       - pyyaml
       - redis
+      - s3transfer
+      - six
       - tenacity
       - typing-extensions
       - typing-inspection
+      - tzdata
+      - urllib3
       - websocket-client
     # Juju unpacks and syncs each file whenever a pod starts, so the charm ships few files, precompiled.
     # The bytecode is hash-based, because unpacking resets the modification times.
@@ -85,6 +93,12 @@ parts:
       # Remove code that is never imported. cryptography needs only the extension module of cffi.
       rm -rf cffi pycparser websocket/tests _yaml markupsafe/_speedups.c
       rm -rf ops/lib ops/testing.py ops/_private/harness.py cryptography/fernet.py cryptography/hazmat/primitives/twofactor
+      rm -rf boto3/data boto3/examples botocore/cacert.pem dateutil/zoneinfo tzdata urllib3/contrib/emscripten
+      # Of botocore's descriptions of services, keep what an S3 client reads. It reads them from a folder.
+      find botocore/data -mindepth 1 -maxdepth 1 -type d ! -name s3 -exec rm -r {} +
+      rm botocore/data/s3/*/examples-* botocore/data/s3/*/paginators-* botocore/data/s3/*/waiters-*
+      gzip -fn botocore/data/endpoints.json
+      sed -i '/^BOTOCORE_ROOT = /s|$|.replace("packages.zip/", "")|' botocore/__init__.py
       # These packages go into a zip archive below, but their extension modules must load from a folder.
       sed -i '$a __path__.append(__path__[0].replace("packages.zip/", ""))' cryptography/hazmat/bindings/__init__.py
       sed -i '1i __path__.append(__path__[0].replace("packages.zip/", ""))' msgspec/__init__.py yaml/__init__.py
@@ -105,8 +119,11 @@ parts:
       mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv tracing/opentelemetry
       mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 msgspec object_storage opentelemetry ops \
         pydantic redis tenacity typing_extensions.pyc typing_inspection websocket yaml packages
-      mkdir -p cryptography/hazmat/bindings msgspec ops yaml
+      mv boto3 botocore dateutil jmespath s3transfer urllib3 packages
+      [ ! -e six.pyc ] || mv six.pyc packages
+      mkdir -p botocore cryptography/hazmat/bindings msgspec ops yaml
       echo "charmcraft detects the framework by this folder. The package is in packages.zip." >ops/README
+      mv packages/botocore/data botocore
       mv packages/msgspec/*.so msgspec
       mv packages/yaml/*.so yaml
       mv packages/cryptography/hazmat/bindings/*.so cryptography/hazmat/bindings

@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import json
+import re
 import socket
 import subprocess
 import threading
@@ -17,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from obstore.store import S3Store
 
-from backups.store import PART_BYTES, MissingError, ProtectedError, Store, StoreError, transport
+from backups.store import PART_BYTES, MissingError, ProtectedError, Store, StoreError, failures
 from tests.functional.helpers import ca_files
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.fake_store import (
@@ -169,7 +170,7 @@ def test_closed_port_is_reported(closed, kind):
 
 @all_kinds
 def test_unresponsive_store_is_reported_as_timeout(closed, kind, monkeypatch):
-    monkeypatch.setattr(transport, "SILENCE_S", 0.2)
+    monkeypatch.setattr(failures, "SILENCE_S", 0.2)
     closed.server_activate()
     assert error_of(store_at(closed, kind).names).startswith(f"{closed.endpoint}: timed out")
 
@@ -451,6 +452,72 @@ def test_key_that_obstore_cannot_list_is_reported(fake, kind):
     text = error_of(store_at(fake, kind).names)
     assert "redis//" in text
     assert text.endswith("rename it, or choose another path")
+
+
+def test_requests_have_no_headers_that_some_stores_refuse(fake, tmp_path):
+    store = store_at(fake, tls_ca_chain=use_self_signed(fake, tmp_path))
+    store.write(NAME, iter(BLOCKS))
+    store.write(NAME, b"x")
+    store.read(NAME)
+    names = {name.lower() for each in fake.requests for name in each.headers}
+    assert [
+        name for name in names if re.search("checksum|trailer|expect|^(?!accept).*encod", name)
+    ] == []
+
+
+def test_ceph_bucket_and_region_are_sent_as_they_are(fake):
+    fake.intercept = lambda _: Reply(200, "x")
+    store_at(fake, bucket="tenant:backups", region="zone_1:cold").read(NAME)
+    (request,) = fake.requests
+    assert request.path == f"/tenant:backups/redis/{NAME}"
+    assert "/zone_1:cold/s3/aws4_request" in request.headers["Authorization"]
+
+
+def test_aws_files_and_variables_are_ignored(fake, tmp_path, monkeypatch):
+    (tmp_path / ".aws").mkdir()
+    for name in ("config", "credentials"):
+        (tmp_path / ".aws" / name).write_text("[not valid")
+    variables = {
+        "HOME": str(tmp_path),
+        "AWS_PROFILE": "missing",
+        "AWS_ACCESS_KEY_ID": "another",
+        "AWS_SECRET_ACCESS_KEY": "another",
+        "AWS_DEFAULTS_MODE": "auto",
+        "AWS_ENDPOINT_URL": f"{fake.endpoint}/another",
+        "AWS_EC2_METADATA_SERVICE_ENDPOINT": fake.endpoint,
+    }
+    for name, value in variables.items():
+        monkeypatch.setenv(name, value)
+    store_at(fake).names()
+    (request,) = fake.requests
+    assert request.path == f"/{BUCKET}"
+    assert f"Credential={ACCESS_KEY}/" in request.headers["Authorization"]
+
+
+def test_completion_may_take_longer_than_other_requests(fake, monkeypatch):
+    def delay(request):
+        if request.method == "POST" and "uploadId" in request.query:
+            time.sleep(1.5)
+
+    monkeypatch.setattr(failures, "SILENCE_S", 1.0)
+    fake.intercept = delay
+    store_at(fake).write(NAME, iter([bytes(PART_BYTES)]))
+    assert fake.uploads == {}
+
+
+def test_parallel_requests_log_no_warning(fake, caplog):
+    store, together = store_at(fake), threading.Barrier(32, timeout=60)
+    fake.socket.listen(together.parties)
+    fake.intercept = lambda _: Reply(200, str(together.wait()))
+    with ThreadPoolExecutor(together.parties) as pool:
+        assert len(set(pool.map(store.read, [NAME] * together.parties))) == together.parties
+    assert caplog.text == ""
+
+
+def test_download_that_is_cut_short_is_retried(fake):
+    replies = [Reply(200, "cut", {"Content-Length": "9"}), Reply(200, "whole")]
+    fake.intercept = lambda _: replies.pop(0)
+    assert store_at(fake, retry_s=60).read(NAME) == b"whole"
 
 
 # Proxies

@@ -20,13 +20,11 @@ import threading
 import time
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timezone
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
-from urllib.request import ProxyHandler, build_opener
 
 import pytest
 from msgspec.structs import asdict, replace
@@ -36,7 +34,9 @@ from backups.job import CancelledError, Job, Reporter
 from backups.request import JobRequest, StoreSettings
 from backups.restore import run_plan
 from backups.restore_plan import make as make_plan
-from backups.store import PART_BYTES, Store, StoreError, signature
+from backups.store import PART_BYTES, Store, StoreError
+from backups.store import settings as store_settings
+from backups.store.s3_client import S3Client
 from core.backup_format.manifests import MANIFEST, Manifest
 from core.parsers.schedule import Retention
 from core.values.backups import Origin, Report, Work, name_at, time_of
@@ -206,14 +206,9 @@ def test_next_backup_aborts_only_upload_of_killed_backup(info):
     store = Store("s3", settings, {"https": "http://127.0.0.1:1", "no": f"localhost, {HOST}"})
 
     def uploads() -> list[str]:
-        query = {"prefix": "killed", "uploads": ""}
-        host = {"host": info["endpoint"].removeprefix("http://")}
-        request = signature.HttpRequest("GET", f"/{info['bucket']}", query, host)
-        keys, now = (info["access-key"], info["secret-key"]), datetime.now(timezone.utc)
-        opener = build_opener(ProxyHandler({}))
-        opener.addheaders = [*signature.signed_headers(request, *keys, "us-east-1", now).items()]
-        with opener.open(info["endpoint"] + request.target) as answer:
-            return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
+        client = S3Client(store_settings.parse("s3", info, {}))
+        found = client.call("list_multipart_uploads", Prefix="killed")["Uploads"]
+        return sorted(each["Key"].rpartition("way/")[2] for each in found)
 
     store.write(f"{NAME}.redis-k8s-1{snapshot.UNFINISHED}", json.dumps(asdict(ORIGIN)).encode())
     for name in (NAME, f"{NAME}.other"):

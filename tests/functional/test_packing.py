@@ -27,6 +27,7 @@ from lab.bases import BaseError
 from lab.client import cache
 from lab.packing import pack
 from scripts.pack import GLIBC
+from tests.functional.helpers.fake_store import FakeStore
 
 pytestmark = pytest.mark.extended
 
@@ -241,6 +242,19 @@ def test_packed_cryptography_signs_certificates(packed: Packed):
     assert (done.stdout, done.stderr) == ("True\n", "")
 
 
+def test_packed_boto3_finds_its_data(packed: Packed):
+    """The package is split: Python code in the zip archive, the description of S3 outside it."""
+    with FakeStore() as fake, fake.listening():
+        code = f"""
+from backups.store import PART_BYTES, Store
+store = Store("s3", {fake.info}, {{}})
+store.write("a", iter([bytes(PART_BYTES + 1)]))
+print(store.names(), len(store.read("a")) - PART_BYTES)
+"""
+        done = packed.run("python3", "-c", code, PYTHONPATH=PATH)
+    assert (done.stdout, done.stderr) == ("['a'] 1\n", "")
+
+
 def test_dispatch_starts_charm(packed: Packed):
     # Outside Juju, ops fails on the missing hook environment.
     done = packed.run("./dispatch", JUJU_DISPATCH_PATH="hooks/config-changed")
@@ -306,7 +320,7 @@ def test_importing_charm_skips_rarely_needed_packages(packed: Packed):
     done = packed.run("python3", "-c", "import charm, sys; print(*sys.modules)", PYTHONPATH=PATH)
     imported = set(done.stdout.split())
     assert "ops" in imported, done.stderr
-    assert imported.isdisjoint({"cryptography.x509", "jinja2", "obstore", "pydantic"})
+    assert imported.isdisjoint({"botocore", "cryptography.x509", "jinja2", "obstore", "pydantic"})
 
 
 def test_tracing_works_with_its_packages_and_ops_runs_without_them(packed: Packed):

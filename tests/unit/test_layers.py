@@ -46,6 +46,9 @@ OWNERS = {
     "cryptography": {"context.certificate_checks", "context.client_certificates"},
     "charmlibs": {"context.certificate_request"},
     "yaml": {"relations.observability"},
+    "boto3": {"backups.store.s3_client"},
+    "botocore": {"backups.store.s3_client"},
+    "urllib3": {"backups.store.s3_client"},
     "obstore": {"backups.store.azure_gcs"},
     "object_storage": {"relations.object_stores"},
     "dataclasses": {"core.values.base"},  # Only for the type checker; too slow for hooks.

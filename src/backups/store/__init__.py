@@ -10,9 +10,7 @@ import contextlib
 from collections.abc import Iterable, Iterator, Mapping
 
 from backups.store import settings
-from backups.store.azure_gcs import AzureOrGcsBucket
 from backups.store.failures import RETRY_S, MissingError, ProtectedError, Retries, StoreError
-from backups.store.s3 import S3Bucket
 
 __all__ = ["PART_BYTES", "MissingError", "ProtectedError", "Store", "StoreError", "part_bytes"]
 
@@ -49,9 +47,14 @@ class Store:
         parsed = settings.parse(kind, info, proxies)
         self.path = parsed.path
         self._prefix = f"{self.path}/" if self.path else ""
+        # Each library takes tens of megabytes, so import only the one in use.
         if isinstance(parsed, settings.S3Settings):
+            from backups.store.s3 import S3Bucket
+
             self._bucket = S3Bucket(parsed, Retries(retry_s))
         else:
+            from backups.store.azure_gcs import AzureOrGcsBucket
+
             self._bucket = AzureOrGcsBucket(parsed, Retries(retry_s))
 
     def names(self, folder: str = "") -> list[str]:
@@ -90,8 +93,7 @@ class Store:
 
     def abort(self, name: str) -> None:
         """Abort an unfinished S3 upload. The Azure and GCS client cannot abort uploads."""
-        if isinstance(self._bucket, S3Bucket):
-            self._bucket.abort_uploads(self._prefix + name)
+        self._bucket.abort_uploads(self._prefix + name)
 
 
 def part_bytes(expected_bytes: int) -> int:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, TypeVar
 from obstore.exceptions import BaseError
 from obstore.store import AzureStore, GCSStore
 
-from backups.store import transport
+from backups.store import failures
 from backups.store.failures import LONGEST_PAUSE_S, Refusal, Retries, StoreError, TransientError
 from backups.store.settings import AzureSettings, GcsSettings, Route
 
@@ -83,6 +83,9 @@ class AzureOrGcsBucket:
         with self._store_errors():
             self._uploader.put(key, content, chunk_size=part_bytes, max_concurrency=parts_at_once)
 
+    def abort_uploads(self, key: str) -> None:
+        """Do nothing: obstore cannot abort an upload."""
+
     def _request(self, call: Callable[[], T]) -> T:
         def attempt() -> T:
             with self._store_errors():
@@ -132,7 +135,7 @@ def _client(
     if not has_large_requests:
         # Set a read timeout only for small requests. The timeout includes the time spent sending,
         # so it would abort large uploads.
-        options["read_timeout"] = timedelta(seconds=transport.SILENCE_S)
+        options["read_timeout"] = timedelta(seconds=failures.SILENCE_S)
     if isinstance(settings, GcsSettings):
         return GCSStore(
             settings.bucket,
@@ -154,7 +157,6 @@ def _client_options(route: Route) -> "ClientConfig":
     options: ClientConfig = {"allow_http": True, "timeout": _PART_LIMIT}
     if route.certificates:
         options["root_certificate"] = route.certificates
-    if proxy := route.proxy:
-        login = f"{proxy.login}@" if proxy.login else ""
-        options["proxy_url"] = f"{proxy.url.scheme}://{login}{proxy.url.netloc}"
+    if route.proxy:
+        options["proxy_url"] = route.proxy.url_with_login
     return options

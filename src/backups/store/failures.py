@@ -16,6 +16,8 @@ from errors import AdapterError
 
 logger = logging.getLogger(__name__)
 
+SILENCE_S = 20.0
+"""The inactivity timeout of a request."""
 RETRY_S = 60.0
 LONGEST_PAUSE_S = 3.0
 _MESSAGE_CHARACTERS = 240

@@ -60,6 +60,11 @@ class Proxy(Value):
     login: Hidden[str]
     """``USER:PASSWORD`` as in a URL; empty without authentication."""
 
+    @property
+    def url_with_login(self) -> str:
+        login = f"{self.login}@" if self.login else ""
+        return f"{self.url.scheme}://{login}{self.url.netloc}"
+
 
 class Route(Value):
     """The URL, CAs and proxy for reaching a store."""
@@ -84,6 +89,9 @@ class Route(Value):
 class S3Settings(Value):
     route: Route
     """The bucket's URL, with the CAs and proxy needed to reach it."""
+    endpoint: Url
+    """The URL without the bucket."""
+    bucket: str
     path: str
     region: str
     """The S3 region; empty if not configured."""
@@ -127,6 +135,7 @@ def _s3(info: Info, proxies: Mapping[str, str]) -> S3Settings:
     if host.endswith(".amazonaws.com"):
         host, region = _aws_host_and_region(host, bucket, region.lower())
 
+    endpoint = Url(url.scheme, host, url.port, path)
     wants_host_style = _text(info, "s3-uri-style").lower() in _HOST_STYLES
     has_bucket_in_host = wants_host_style and not is_ip_address(host)
     if has_bucket_in_host:
@@ -140,6 +149,8 @@ def _s3(info: Info, proxies: Mapping[str, str]) -> S3Settings:
     url = Url(url.scheme, host, url.port, path)
     return S3Settings(
         route=Route(url, _certificates(info), _proxy(url, proxies), has_bucket_in_host),
+        endpoint=endpoint,
+        bucket=bucket,
         path=_path(info),
         region=region,
         access_key=access_key,

@@ -99,7 +99,8 @@ def test_two_integrators_block_app(juju: Juju):
 
 @pytest.mark.hooks
 def test_backup_packages_are_imported_lazily():
-    lines = "import sys, charm; print({'object_storage', 'obstore', 'cronsim'} & {*sys.modules})"
+    packages = {"object_storage", "obstore", "botocore", "cronsim"}
+    lines = f"import sys, charm; print({packages} & {{*sys.modules}})"
     printed = subprocess.check_output([sys.executable, "-c", lines], cwd=Path(c.__file__).parent)
     assert printed == b"set()\n"
 
