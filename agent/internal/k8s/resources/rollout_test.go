@@ -69,6 +69,8 @@ func TestCopyThatCannotTakeOverYetIsAwaited(t *testing.T) {
 	members[0].Info = topology.ParseInfo("run_id:a\nrole:slave\nmaster_link_status:up\nslave_priority:1")
 	expectResize(t, "synced", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
 	members[0].Info = topology.ParseInfo("run_id:a\nrole:slave\nmaster_link_status:up\nslave_priority:0")
+	expectResize(t, "one of two", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
+	c.Peers = make([]string, 3)
 	expectResize(t, "ineligible", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.OnlyCopy, Pod: "db-1"})
 }
 
