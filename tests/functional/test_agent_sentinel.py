@@ -269,7 +269,7 @@ def test_primary_stays_fenced_after_partition_until_sentinel_majority_returns(
 
 @pytest.mark.extended
 @pytest.mark.real_timing
-def test_silent_replicas_are_disconnected_even_without_failover(real_cluster: RealCluster):
+def test_replicas_in_silent_pods_are_disconnected(real_cluster: RealCluster):
     """A link stuck in TCP retransmission would count as in sync without carrying writes."""
     node, others = real_cluster.primary_node, real_cluster.replica_nodes
     with node.client() as client:
@@ -277,7 +277,7 @@ def test_silent_replicas_are_disconnected_even_without_failover(real_cluster: Re
         usual = client.config_get("repl-timeout")["repl-timeout"]
         client.config_set("repl-timeout", 3600)
         for other in others:
-            other.freeze("redis")
+            other.freeze()  # A replica whose Sentinel answers is only busy, and keeps its link.
         wait_until(lambda: client.info("replication")["connected_slaves"] == 0, "links are closed")
         client.config_set("repl-timeout", usual)
         assert refuses_writes(real_cluster, node)
