@@ -23,6 +23,7 @@ const (
 type ledger struct {
 	writes      []*write // since the application last settled
 	confirmed   *write   // the latest write that a majority has had, in a generation of failover-quorum
+	latest      *write   // that a primary has acknowledged
 	lastWriter  *unit
 	splitFor    time.Duration // how long two primaries have acknowledged writes since then
 	unsettledAt instant
@@ -89,7 +90,7 @@ func (r *redis) acknowledge(risk rule) {
 	}
 	r.stream.Offset++
 	r.persist()
-	r.lastWrite, r.writes = r.data, append(r.writes, r.data)
+	r.lastWrite, r.latest, r.writes = r.data, r.data, append(r.writes, r.data)
 }
 
 // lasts adds a step to the time for which a condition has held, and returns that time.
@@ -153,7 +154,7 @@ func (r *redis) checkReplica() {
 
 // checkEligibility runs whenever an agent makes a replica eligible, in the control loop or in a handover.
 func (r *redis) checkEligibility(by *unit) {
-	hasAll := r.hasSynced && r.isPersisted() && len(r.writes) > 0 && r.data == r.writes[len(r.writes)-1] && !r.isLinked()
+	hasAll := r.hasSynced && r.isPersisted() && r.data == r.latest && !r.isLinked()
 	if !hasAll && r.since(r.fitAt) > untilApplied && max(by.frozenUntil, r.frozenUntil, r.stalledUntil) < r.fitAt && !r.isAppointed && !r.isPrimary() {
 		r.fail("a replica is made eligible without the stream, or the data on its volume: %s, by %s", r.unit, by)
 	}
