@@ -34,8 +34,11 @@ func (u *unit) configFor(planned, leaving []string) *config.Cluster {
 // activate models decisions/cluster/failover_quorum.py.
 func (w *world) activate() (hasChanged bool) {
 	before, primary := w.activation, w.agreedPrimary()
-	isGuarded := len(w.leaving) > 0 && (primary == nil || !primary.redis.isPrimary() || primary.redis.guard > 0 &&
-		(primary.id < len(w.planned) || primary.redis.guard < config.StartGuard))
+	isGuarded := len(w.leaving) > 0 && (primary == nil || !primary.redis.isPrimary() || primary.redis.guard > 0)
+	if isGuarded && primary != nil && primary.redis.isPrimary() && primary.agent.voter.IsWaiting() && primary.agent.status != nil {
+		found := primary.agent.status
+		isGuarded = found.Successor != "" || len(config.Without(found.Silent, w.leaving...)) > 0
+	}
 	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 && !isGuarded {
 		w.activation = ""
 	} else if w.activation == "" && len(w.planned) >= 3 {

@@ -55,15 +55,15 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def _scale_down_needs_election(state: ClusterState) -> bool:
     """Whether too few units will remain, but Sentinel could still promote one that is behind.
 
-    The primary keeps its write guard for as long as that is possible. A departing one that is
-    fenced may have the only data left, and would never win an election.
+    The primary keeps its write guard for as long as that is possible. If it waits although all
+    remaining units have voted, it would never win: they have lost their volumes.
     """
     if len(state.planned) >= MIN_UNITS or not state.leaving or state.is_leaving:
         return False
-    if (host := primary_of(state)) is None:
-        return True
-    primary = state.redis[host]
-    return primary.write_guard > 0 and not (host in state.leaving and primary.is_guarded)
+    if (report := _waiting(state)) is not None:
+        return bool(report.successor) or not set(report.silent).isdisjoint(state.planned)
+    primary = state.redis.get(primary_of(state) or "")
+    return primary is None or primary.write_guard > 0
 
 
 def _may_start(state: ClusterState) -> bool:

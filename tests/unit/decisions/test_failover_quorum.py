@@ -200,8 +200,11 @@ def test_scale_down_to_two_units_keeps_election_while_primary_has_write_guard():
     assert recorded(replace(shrinking, leaving=frozenset())) == Activation(1, False)
 
 
-def test_fenced_departing_primary_ends_election():
-    shrinking = replace(state(), planned=(H1,), leaving=frozenset({H0, H2}), host=H1)
-    settings = {**shrinking.redis[H0].settings, "min-replicas-to-write": "1000"}
-    fenced = with_redis(shrinking, h0=replace(shrinking.redis[H0], settings=settings))
-    assert recorded(fenced) == Activation(1, False)
+@pytest.mark.parametrize(
+    ("successor", "silent", "ends"), [("", (H2,), True), ("", (H1,), False), (H1, (), False)]
+)
+def test_scale_down_ends_only_hopeless_election(successor: str, silent: tuple, ends: bool):
+    report = QuorumReport(H0, is_waiting=True, silent=silent, successor=successor)
+    shrinking = replace(state(report), planned=(H1,), leaving=frozenset({H0, H2}), host=H1)
+    (step,) = failover_quorum.leader_steps(shrinking)
+    assert isinstance(step, SetAppData if ends else Requeue)
