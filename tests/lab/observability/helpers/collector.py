@@ -108,6 +108,7 @@ def shortened(rule: Mapping[str, Any]) -> dict[str, Any]:
     for key in ("expr", "for"):
         if key in rule:
             found[key] = periods.sub(lambda each: SHORT_DURATIONS[each[1]], rule[key])
+    found["expr"] = found["expr"].replace("< 3600", "< 45")  # The age of a timestamp.
     return found
 
 

@@ -289,9 +289,16 @@ def _tilt_sentinel(cluster: Cluster) -> None:
     cluster.model.thaw(unit, "sentinel")
 
 
-def _promote_stale_replica(cluster: Cluster) -> None:
-    quorum.set_enabled(cluster, True)
-    quorum.kill_primary_with_stale_replica(cluster)
+def _promote_stale_replica(cluster: Cluster) -> quorum.Roles:
+    quorum.wait_until_in_effect(cluster)
+    return quorum.kill_primary_with_stale_replica(cluster)
+
+
+def _force_failover(cluster: Cluster) -> None:
+    roles = _promote_stale_replica(cluster)
+    cluster.wait_for_status(APP, "waiting", "Failover waits")
+    params = {"unit": roles.confirming, "confirm": True}
+    assert cluster.model.run(roles.stale, "force-failover", params).status == "completed"
 
 
 def _return_old_primary(cluster: Cluster) -> None:
@@ -300,7 +307,6 @@ def _return_old_primary(cluster: Cluster) -> None:
         with suppress(LabError):
             cluster.model.return_pod(unit)
     cluster.until(cluster.not_served)
-    quorum.set_enabled(cluster, False)
 
 
 def _freeze_exporter(cluster: Cluster) -> None:
@@ -492,6 +498,7 @@ FAULTS = (
         _promote_stale_replica,
         _return_old_primary,
     ),
+    Fault("a failover is forced", ("RedisWritesMayBeLost",), _force_failover, _return_old_primary),
     Fault("an exporter freezes", ("HostDown",), _freeze_exporter, _thaw),
     Fault(
         "backups are due, and there is no store",
