@@ -53,6 +53,13 @@ func TestScriptsOfTwoUnits(t *testing.T) {
 			w.require(w.runUntil(20*second, b.redis.acceptsWrites), "it does not wait for the charm")
 			w.settle(30*second, step)
 		}},
+		{"it does so also after a long partition", two, func(w *world, a, b, c *unit) {
+			b.isolate(40 * second)
+			w.runFor(39 * second)
+			a.replacePod(0)
+			a.volume = volume{}
+			w.settle(40*second, anyLoss)
+		}},
 		{"a target that is cut off withdraws", two, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
 			w.until(b.redis.isEligible)

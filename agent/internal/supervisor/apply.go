@@ -53,7 +53,7 @@ func (p *Applier) ApplyAll(ctx context.Context, s *control.Snapshot, actions []c
 			}
 		case control.CreateReserve, control.ReleaseReserve, control.RemoveSnapshot:
 			p.Pod.ChangeSpace(a)
-		case control.WithdrawReplica, control.OfferReplica, control.SendEpoch:
+		case control.WithdrawReplica, control.OfferReplica, control.ForgetLink, control.SendEpoch:
 			poll.Go(func() { p.record(a, send(ctx, s.Cluster, node.RedisAt(s.Cluster, a.Host), nil, a)) })
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
 			p.Voter.Start(ctx, s.Cluster, a, func(err error) { p.record(a, err) })
@@ -96,6 +96,8 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 		return to.SetPriority(ctx, config.NotEligible)
 	case control.OfferReplica:
 		return to.SetPriority(ctx, config.Eligible)
+	case control.ForgetLink:
+		return to.ForgetLink(ctx, c.Host, c.RedisPort)
 	case control.SetEpoch, control.SendEpoch:
 		return to.RaiseStandbyEpoch(ctx, config.StandbyEpoch(a.Value))
 	case control.ResumePings:

@@ -77,10 +77,11 @@ const (
 	RequestFailover Kind = "request a failover"     // from the Sentinels of Hosts, until one accepts
 	HandOver        Kind = "hand over to a replica" // one of Hosts, if any; it puts the fence back as it was
 	SlowWrites      Kind = "slow the writes of the primary"
-	WithdrawReplica Kind = "make a replica ineligible"  // Host
-	OfferReplica    Kind = "make a replica eligible"    // Host
-	SendEpoch       Kind = "send the term to a replica" // Value to Host
-	Bootstrap       Kind = "start the first generation" // these four are tasks of package quorum
+	WithdrawReplica Kind = "make a replica ineligible"      // Host
+	OfferReplica    Kind = "make a replica eligible"        // Host
+	ForgetLink      Kind = "reset the age of a broken link" // of Host, which Sentinel would refuse for it
+	SendEpoch       Kind = "send the term to a replica"     // Value to Host
+	Bootstrap       Kind = "start the first generation"     // these four are tasks of package quorum
 	Campaign        Kind = "win the election"
 	Maintain        Kind = "admit units to the generation"
 	JoinUnchecked   Kind = "replicate without a generation" // from Host

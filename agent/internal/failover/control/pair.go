@@ -34,18 +34,22 @@ func (t *tick) isUncounted() bool {
 }
 
 // offerReplica makes the replica of a primary that has no loadable data eligible. A damaged file is given up only for a replica that
-// has not restarted since it was in sync.
+// was in sync until lately, and has not restarted since.
 func (t *tick) offerReplica(data topology.Data, peers *topology.Survey) {
 	var candidates []topology.Candidate
 	for _, host := range t.otherUnits() {
 		if r := peers.RedisAt(host); r.Reply != topology.Replied || r.Loading || r.IsEligible() {
 			return
-		} else if !r.HasLostData() && (data == topology.NoData || !r.LinkNeverUp) {
+		} else if !r.HasLostData() && (data == topology.NoData || !r.LinkNeverUp && !peers.MayRefuse(host)) {
 			candidates = append(candidates, topology.CandidateOf(r, t.now, time.Time{}))
 		}
 	}
 	// The charm promotes a departing unit that has more data.
 	if best := topology.Hosts(topology.Rank(candidates)); len(best) > 0 && slices.Contains(t.Cluster.Peers, best[0]) {
+		if peers.MayRefuse(best[0]) {
+			t.do(Action{Kind: ForgetLink, Host: best[0]})
+			return
+		}
 		t.do(Action{Kind: OfferReplica, Host: best[0]}.
 			info("guarded start: this node has no data that it can load; its replica is made eligible", "replica", best[0]))
 	}
