@@ -506,6 +506,7 @@ def test_completion_may_take_longer_than_other_requests(fake, monkeypatch):
 
 
 def test_parallel_requests_log_no_warning(fake, caplog):
+    caplog.set_level("INFO")  # As in a backup process. A hook of another test leaves it at DEBUG.
     store, together = store_at(fake), threading.Barrier(32, timeout=60)
     fake.socket.listen(together.parties)
     fake.intercept = lambda _: Reply(200, str(together.wait()))
