@@ -209,6 +209,16 @@ def _empty_majority(injector: Injector) -> None:
     others = [unit for unit in alive if unit != primary]
     for unit in [primary, *others[: len(alive) // 2]]:
         injector.wipe_volume(unit)
+    cluster = injector.cluster
+
+    # One volume cannot show that it has every write, so the election leaves that to the operator.
+    def not_blocked() -> list[str]:
+        return cluster.status_mismatch(APP, "blocked", "force-failover")
+
+    cluster.until(lambda: not_blocked() and cluster.problems(len(alive)))
+    if not not_blocked():
+        injector.log("force-failover")
+        cluster.run("force-failover", {"confirm": True})
 
 
 def _to_zero_and_back(injector: Injector) -> None:
