@@ -40,6 +40,7 @@ def packed(tmp_path: Path) -> Path:
         ("src/charm.py", 'echo "$PYTHONPATH"'),
         ("tools/status-set", calls),
         ("tools/action-fail", calls),
+        ("tools/is-leader", 'echo "$LEADER"'),
         ("tools/relation-ids", 'case "$TRACED" in yes) echo charm-tracing:7 ;; esac'),
     ):
         (tmp_path / path).write_text(f"#!/bin/sh\n{text}\n")
@@ -83,6 +84,30 @@ def test_unobserved_events_are_skipped(packed: Path):
     checks = (f"{c.REDIS}-pebble-check-{word}" for word in ("failed", "recovered"))
     for name in (*joined, *checks, "leader-settings-changed"):
         assert dispatch(packed, f"hooks/{name}") == ""
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        *(f"{c.CLIENT_RELATION}-relation-{kind}" for kind in ("changed", "departed", "broken")),
+        *(f"{c.VALKEY_RELATION}-relation-{kind}" for kind in ("changed", "broken")),
+    ],
+)
+def test_only_leader_handles_requests_of_clients(packed: Path, name: str):
+    assert dispatch(packed, f"hooks/{name}", LEADER="False") == ""
+    assert dispatch(packed, f"hooks/{name}", LEADER="True") == PATH
+    # A failure of is-leader must not lose the event.
+    assert dispatch(packed, f"hooks/{name}", LEADER="") == PATH
+
+
+def test_every_unit_publishes_its_address_to_a_new_redis_client(packed: Path):
+    assert dispatch(packed, f"hooks/{c.CLIENT_RELATION}-relation-created", LEADER="False") == PATH
+
+
+def test_units_of_a_valkey_client_cause_no_work(packed: Path):
+    for kind in ("created", "changed", "departed"):
+        hook = f"hooks/{c.VALKEY_RELATION}-relation-{kind}"
+        assert dispatch(packed, hook, LEADER="True", JUJU_REMOTE_UNIT="shop/0") == ""
 
 
 def test_secret_changed_is_skipped_for_own_credentials(packed: Path):
