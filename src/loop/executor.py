@@ -204,12 +204,12 @@ def _restore_users(step: rotation.RestoreUsers, _: Hook, state: ClusterState) ->
     name = state.credentials.administrator(step.service)
     password = state.credentials[acl.ADMINS[step.service]]
     access = replace(state.access, user=name, password=password)
-    _set_user(rotation.SetUser(step.service, c.OPERATOR_USER), state, access)
+    _set_users(rotation.SetUsers(step.service, (c.OPERATOR_USER,)), state, access)
 
 
-def _set_user(step: rotation.SetUser, state: ClusterState, access: Access) -> None:
+def _set_users(step: rotation.SetUsers, state: ClusterState, access: Access) -> None:
     assert state.credentials
-    rules = [rule for rule in state.credentials.acl(step.kind) if rule.name == step.user]
+    rules = [rule for rule in state.credentials.acl(step.kind) if rule.name in step.users]
     node_users.set_users(state.host, step.kind, rules, access, step.disconnect)
 
 
@@ -313,9 +313,9 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
         step, rotation.for_clients(state), state.access
     ),
     rotation.RestoreUsers: _restore_users,
-    rotation.SetUser: lambda step, _, state: _set_user(step, state, state.access),
-    rotation.RemoveUser: lambda step, _, state: node_users.remove_user(
-        state.host, step.kind, step.user, state.access
+    rotation.SetUsers: lambda step, _, state: _set_users(step, state, state.access),
+    rotation.RemoveUsers: lambda step, _, state: node_users.remove_users(
+        state.host, step.kind, step.users, state.access
     ),
     rotation.UsePassword: _use_password,
     s.PublishUnitData: _publish,

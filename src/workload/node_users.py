@@ -64,7 +64,8 @@ def set_users(
 ) -> None:
     """Create or update ACL users. With ``disconnect``, close their connections first.
 
-    A client's connections are also closed if none of its passwords stays valid.
+    A client's connections are also closed if none of its passwords stays valid. If the node
+    refuses one user, it still gets the others.
     """
     with connect(host, NODE_PORTS[kind], access) as client:
         rules = list(rules)
@@ -73,13 +74,23 @@ def set_users(
         if kind == REDIS and has_clients:
             server = _known_commands(client)
             rules = [module_rules.fitted(rule, server) for rule in rules]
+        refusals = []
         for rule in rules:
-            if disconnect or _revokes_all(rule, before.get(rule.name)):
-                ask(client, "ACL SETUSER", rule.name, "reset")
-                ask(client, "CLIENT KILL", "USER", rule.name)
-            passwords = (f"#{each}" for each in rule.digests)
-            ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rule.rights.split())
+            try:
+                _set_user(client, rule, disconnect or _revokes_all(rule, before.get(rule.name)))
+            except redis.ResponseError as e:
+                refusals.append(e)
         _save(client, kind)
+        if refusals:
+            raise refusals[0]
+
+
+def _set_user(client: redis.Redis, rule: AclRule, disconnect: bool) -> None:
+    if disconnect:
+        ask(client, "ACL SETUSER", rule.name, "reset")
+        ask(client, "CLIENT KILL", "USER", rule.name)
+    passwords = (f"#{each}" for each in rule.digests)
+    ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rule.rights.split())
 
 
 def _revokes_all(rule: AclRule, before: frozenset[str] | None) -> bool:
@@ -88,9 +99,9 @@ def _revokes_all(rule: AclRule, before: frozenset[str] | None) -> bool:
     return unmarked(before).isdisjoint(rule.digests)
 
 
-def remove_user(host: str, kind: str, user: str, access: Access) -> None:
+def remove_users(host: str, kind: str, users: Iterable[str], access: Access) -> None:
     with connect(host, NODE_PORTS[kind], access) as client:
-        ask(client, "ACL DELUSER", user)
+        ask(client, "ACL DELUSER", *users)
         _save(client, kind)
 
 

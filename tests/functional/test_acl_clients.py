@@ -200,7 +200,7 @@ def test_removed_user_is_disconnected_from_every_node(cluster: RealCluster):
             client = login(host, USER, PASSWORD, port)
             assert client.ping()
             connection = client.connection_pool.get_connection()
-            node_users.remove_user(host, kind, USER, ACCESS)
+            node_users.remove_users(host, kind, [USER], ACCESS)
             with pytest.raises(redis.ConnectionError):
                 connection.send_command("PING")
                 connection.read_response()
@@ -263,7 +263,7 @@ def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(sha
         login(host, None, "whatever").ping()
     assert login(host, None, CREDENTIALS["default"]).execute_command("ACL LIST")
     assert admin.ping()
-    node_users.remove_user(host, c.REDIS, "admin", ACCESS)
+    node_users.remove_users(host, c.REDIS, ["admin"], ACCESS)
 
 
 @pytest.mark.extended
@@ -280,5 +280,5 @@ def test_user_applied_to_other_nodes_matches_their_acl_files(
             assert login(host, USER, PASSWORD, port).ping()
         wanted = password_rotation.expected(credentials, kind).accepted
         assert node_users.read(host, kind, ACCESS).accepted == wanted
-        node_users.remove_user(host, kind, USER, ACCESS)
+        node_users.remove_users(host, kind, [USER], ACCESS)
     assert USER not in real_cluster.nodes[host].host_path(c.SENTINEL_CONF).read_text()

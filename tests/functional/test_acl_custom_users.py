@@ -14,6 +14,7 @@ from msgspec.structs import replace
 import constants as c
 from core.acl_policy import acl, acl_rules, commands
 from core.values.access import Access
+from errors import RefusedError
 from redis_client import ask, connect
 from tests.functional.helpers import client_commands
 from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
@@ -151,6 +152,16 @@ def test_user_with_prefix_cannot_subscribe_to_other_channels(server: redis.Redis
     user = acl_rules.request_user(USER, "__s*", acl_rules.parse("+@all", "__s"), version=1)
     node_users.set_users(HOST, c.REDIS, [acl.AclRule(USER, (), user.rights[c.REDIS])], ACCESS)
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "__s*") != "OK"
+
+
+def test_refused_user_does_not_hold_back_the_next_one(server: redis.Redis):
+    create_user(server, "~* +@all")
+    narrowed = credentials_with("~* +get").acl(c.REDIS)[-1]
+    with pytest.raises(RefusedError, match="no-such-rule"):
+        node_users.set_users(
+            HOST, c.REDIS, [acl.AclRule("a", (), "no-such-rule"), narrowed], ACCESS
+        )
+    assert ask(server, "ACL DRYRUN", USER, "SET", "key", "value") != "OK"
 
 
 def test_standby_user_may_only_replicate_and_request_fencing(server: redis.Redis):

@@ -135,7 +135,7 @@ def test_tenant_is_limited_to_its_prefix_and_disconnected_on_removal(node: Node)
     # Removing the user closes its connections immediately.
     client = login(node.host, USER, PASSWORD)
     connection = client.connection_pool.get_connection()
-    node_users.remove_user(node.host, c.REDIS, USER, ACCESS)
+    node_users.remove_users(node.host, c.REDIS, [USER], ACCESS)
     with pytest.raises(redis.ConnectionError):
         connection.send_command("PING")
         connection.read_response()

@@ -22,6 +22,7 @@ The units' client certificate is replaced in the same three states, each of whic
 Redis and Sentinel has loaded it.
 """
 
+import itertools
 from collections.abc import Collection, Iterator, Mapping
 
 import constants as c
@@ -96,19 +97,19 @@ class CreateUsersOnPeers(Step):
     sentinels: tuple[str, ...]
 
 
-class SetUser(Step):
-    """Apply a user from the credentials secret to the local Redis or Sentinel."""
+class SetUsers(Step):
+    """Apply users from the credentials secret to the local Redis or Sentinel."""
 
     kind: str
-    user: str
-    """The ACL name."""
+    users: tuple[str, ...]
+    """The ACL names, in the order of ``Credentials.acl``."""
     disconnect: bool = False
-    """Whether to close the user's connections first, since they may be anonymous."""
+    """Whether to close their connections first, since they may be anonymous."""
 
 
-class RemoveUser(Step):
+class RemoveUsers(Step):
     kind: str
-    user: str
+    users: tuple[str, ...]
 
 
 class UsePassword(Step):
@@ -227,7 +228,8 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if state.credentials is None or state.stopping:
         return
     if not is_behind(state):
-        yield from (SetUser(c.REDIS, name) for name in _incomplete_users(state))
+        if incomplete := _incomplete_users(state):
+            yield SetUsers(c.REDIS, tuple(incomplete))
         return
     if not (state.pod.redis.ready and state.pod.sentinel.ready):
         return
@@ -276,17 +278,21 @@ def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iter
     if now is None:
         return
     wanted = expected(credentials, kind)
-    for user, digests in wanted.accepted.items():
+
+    def is_closing(user: str) -> bool:
+        # ``has`` is empty if the user has neither nopass nor a password. That happens when a hook
+        # is interrupted while disabling anonymous access, so anonymous clients may still be
+        # connected.
         has = now.accepted.get(user)
-        if has != digests:
-            # ``has`` is empty if the user has neither nopass nor a password. That happens when a
-            # hook is interrupted while disabling anonymous access, so anonymous clients may still
-            # be connected.
-            was_open = has is not None and (NO_PASSWORD in has or not has)
-            yield SetUser(kind, user, disconnect=was_open and NO_PASSWORD not in digests)
-    for user in sorted(now.accepted.keys() - wanted.accepted):
-        if acl.is_relation_user(user) or acl.is_marked(now.accepted[user]):
-            yield RemoveUser(kind, user)
+        was_open = has is not None and (NO_PASSWORD in has or not has)
+        return was_open and NO_PASSWORD not in wanted.accepted[user]
+
+    outdated = (user for user, each in wanted.accepted.items() if now.accepted.get(user) != each)
+    for disconnect, users in itertools.groupby(outdated, is_closing):
+        yield SetUsers(kind, tuple(users), disconnect)
+    others = sorted(now.accepted.keys() - wanted.accepted)
+    if gone := [u for u in others if acl.is_relation_user(u) or acl.is_marked(now.accepted[u])]:
+        yield RemoveUsers(kind, tuple(gone))
     for setting, value in wanted.used.items():
         if now.used.get(setting) != value:
             yield UsePassword(kind, setting)
@@ -464,8 +470,9 @@ def manual_change_status(state: ClusterState) -> str | None:
     ):
         names = {user.listed: user.name for user in acl.TABLE if kind in user.rights}
         for step in _node_steps(state.credentials, kind, now):
-            if isinstance(step, SetUser) and step.user not in _incomplete_users(state):
-                found.append(names.get(step.user, step.user))
+            if isinstance(step, SetUsers):
+                incomplete = _incomplete_users(state)
+                found += [names.get(user, user) for user in step.users if user not in incomplete]
             elif isinstance(step, UsePassword) and now and step.setting in now.used:
                 found.append(acl.logins(kind)[step.setting])
     users = ", ".join(dict.fromkeys(found))

@@ -114,7 +114,7 @@ def test_hooks_are_traced_without_secrets(cluster: Cluster, receive: Callable[..
     wanted = {
         (unit, name)
         for unit in cluster.units()
-        for name in ("ops.main", "look", "plan", "apply", "SetUser")
+        for name in ("ops.main", "look", "plan", "apply", "SetUsers")
     }
     cluster.until(lambda: [f"no {name} of {unit}" for unit, name in wanted - traces.spans()])
     assert {each["path"] for each in traces.received()} == {"/v1/traces"}

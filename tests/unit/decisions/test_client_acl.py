@@ -12,7 +12,7 @@ import constants as c
 from core.acl_policy import acl, acl_rules, passwords
 from core.state import ClusterState
 from decisions.security import password_rotation
-from decisions.security.password_rotation import SetUser
+from decisions.security.password_rotation import SetUsers
 from tests.unit.support.states import CREDENTIALS, H0, at_rest, primary
 
 TENANT = "relation-1-a"
@@ -43,8 +43,18 @@ def state(modules: set[str], fitted: set[str], **digests: set[str]) -> ClusterSt
     ],
 )
 def test_user_with_outdated_acl_is_updated(found: ClusterState, users: list[str]):
-    assert [*password_rotation.unit_steps(found)] == [SetUser(c.REDIS, name) for name in users]
+    assert [*password_rotation.unit_steps(found)] == [SetUsers(c.REDIS, (name,)) for name in users]
     assert password_rotation.manual_change_status(found) is None
+
+
+def test_all_users_of_a_node_change_in_one_step():
+    more = tuple(replace(USERS.operator_users[0], name=name) for name in ("a", "b"))
+    credentials = replace(USERS, serial=USERS.serial + 1, operator_users=more)
+    found = replace(state(set(), set()), credentials=credentials)
+    assert [step for step in password_rotation.unit_steps(found) if hasattr(step, "users")] == [
+        SetUsers(c.REDIS, ("a", "b")),
+        password_rotation.RemoveUsers(c.REDIS, ("jobs",)),
+    ]
 
 
 def test_manually_changed_password_is_reported_and_kept():

@@ -225,8 +225,8 @@ class Application:
         unit = self.units[state.host]
         match step:
             case (
-                password_rotation.SetUser()
-                | password_rotation.RemoveUser()
+                password_rotation.SetUsers()
+                | password_rotation.RemoveUsers()
                 | password_rotation.UsePassword()
             ):
                 logins.execute(step, unit.nodes, state.credentials)

@@ -13,7 +13,7 @@ from core.acl_policy import acl
 from core.acl_policy.acl import Credentials
 from core.steps import Step
 from core.values.nodes import Logins
-from decisions.security.password_rotation import RemoveUser, SetUser, UsePassword, expected
+from decisions.security.password_rotation import RemoveUsers, SetUsers, UsePassword, expected
 from tests.unit.support.juju_state import JujuState
 
 Required = dict[str, list[tuple[str, str]]]
@@ -54,12 +54,14 @@ def started(credentials: Credentials, kind: str) -> Node:
 def execute(step: Step, nodes: Mapping[str, Node], credentials: Credentials) -> None:
     """Apply a user or password step to one unit's nodes."""
     match step:
-        case SetUser(kind, user, disconnect):
-            known, wanted = nodes[kind].accepted, expected(credentials, kind).accepted[user]
-            assert disconnect == (acl.NO_PASSWORD in known.get(user, set()) - wanted)
-            known[user] = set(wanted)
-        case RemoveUser(kind, user):
-            del nodes[kind].accepted[user]
+        case SetUsers(kind, users, disconnect):
+            known, wanted = nodes[kind].accepted, expected(credentials, kind).accepted
+            for user in users:
+                assert disconnect == (acl.NO_PASSWORD in known.get(user, set()) - wanted[user])
+                known[user] = set(wanted[user])
+        case RemoveUsers(kind, users):
+            for user in users:
+                del nodes[kind].accepted[user]
         case UsePassword(kind, setting):
             value = credentials[acl.logins(kind)[setting]]
             nodes[kind].used[setting] = acl.digest(value)

@@ -29,7 +29,7 @@ class FakeUsers:
         self.rights: dict[tuple[str, str], dict[str, str]] = defaultdict(dict)
         self.killed: list[tuple[str, str]] = []
         self._juju = juju
-        for name in ("read", "set_users", "remove_user"):
+        for name in ("read", "set_users", "remove_users"):
             monkeypatch.setattr(node_users, name, getattr(self, name))
         for number in range(juju.size):
             for kind in (c.REDIS, c.SENTINEL):
@@ -53,9 +53,10 @@ class FakeUsers:
             self.users[host, kind][rule.name] = set(rule.digests) or set(words)
             self.rights[host, kind][rule.name] = rule.rights
 
-    def remove_user(self, host: str, kind: str, user: str, _: Any) -> None:
-        del self.users[host, kind][user]
-        self.killed.append((host, user))
+    def remove_users(self, host: str, kind: str, users: Iterable[str], _: Any) -> None:
+        for user in users:
+            del self.users[host, kind][user]
+            self.killed.append((host, user))
 
     def with_user(self, user: str) -> set[tuple[str, str]]:
         return {place for place, known in self.users.items() if user in known}
