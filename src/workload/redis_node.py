@@ -8,7 +8,6 @@ Functions raise UnreachableError if there is no reply, and RefusedError for an e
 
 import contextlib
 import logging
-import re
 import time
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
@@ -65,7 +64,7 @@ def _has_disk_error(client: redis.Redis, info: Mapping[str, Any]) -> bool:
 
 def _databases(info: Mapping[str, Any]) -> list[Mapping[str, int]]:
     """Return the statistics of each database that has keys."""
-    return [each for name, each in info.items() if re.fullmatch(r"db\d+", str(name))]
+    return [each for name, each in info.items() if name[:2] == "db" and name[2:].isdecimal()]
 
 
 def _progress(info: Mapping[str, Any]) -> Progress:
