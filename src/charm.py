@@ -110,6 +110,12 @@ class RedisK8sCharm(ops.CharmBase):
 
         groups = Actions, BackupActions, RefreshActions, StandbyActions, StandbyCredentialsActions
         self._actions = [group(self, self._hook) for group in groups]
+        self.framework.observe(self.on[self._hook.context.action_name].action, self._after_action)
+
+    def _after_action(self, _: ops.ActionEvent) -> None:
+        """Continue a scale-down, since Juju runs all queued actions before relation-departed."""
+        if self._hook.state is None and collect.is_removing_units(self._hook):
+            self._report(reconciler.reconcile(self._hook, Routine()))
 
     def _on_peers_changed(self, _: ops.RelationChangedEvent) -> None:
         """Keep the recorded primary and the Sentinels' quorum right.

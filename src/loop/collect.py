@@ -85,6 +85,14 @@ def has_shut_down(hook: Hook) -> bool:
     return failover.has_shut_down(state.with_volume(has_sentinel_conf=has_conf))
 
 
+def is_removing_units(hook: Hook) -> bool:
+    """Whether this unit leads a scale-down that the Sentinels may not have caught up with."""
+    if not hook.model.unit.is_leader() or hook.units is None:
+        return False
+    scaled = ChangedUnits.decode(hook.peers.app_data(c.SCALED_UNITS_KEY))
+    return not {*hook.peers.units, *scaled.hosts} <= {*map(hook.hosts.of, hook.units.staying)}
+
+
 def with_current_nodes(hook: Hook, state: ClusterState) -> ClusterState:
     """Query the servers again if their replies are old. On a busy node, a hook takes a minute."""
     if hook.queried_s is None or time.monotonic() - hook.queried_s < c.STATUS_MAX_AGE_S:

@@ -133,6 +133,25 @@ def test_replica_removal_resets_sentinels_and_lowers_quorum(deploy: Deploy):
     assert {s.quorum for s in juju.cluster.sentinels.values()} == {2}
 
 
+def test_leader_that_runs_only_actions_makes_sentinels_forget_removed_units(deploy: Deploy):
+    juju = deploy(5).form()
+    for number in (2, 3, 4):
+        juju.gone.add(number)
+        juju.cluster.remove_external_node(host(number))
+    juju.cluster.hosts = (host(0), host(1))
+    juju.cluster.advance(3 * DOWN_AFTER_MS / 1000)
+    for _ in range(2):
+        assert juju.action(0, "get-sentinel-password")["sentinel-password"]
+    assert known_hosts(juju) == {host(0), host(1)}
+    assert {s.quorum for s in juju.cluster.sentinels.values()} == {2}
+
+
+def test_action_asks_no_server_unless_units_are_removed(juju: Juju):
+    juju.cluster.command_log.clear()
+    juju.action(0, "get-sentinel-password")
+    assert not juju.cluster.command_log
+
+
 @pytest.mark.parametrize("leader", [0, 1])
 def test_departing_primary_hands_over_without_losing_writes(juju: Juju, leader):
     juju.leader = leader
