@@ -237,14 +237,16 @@ class Network:
         with self._lock:
             return _Rule.between(source, destination, self.families[0]) in self._rules
 
-    def route(self, routes: netfilter.Routes) -> None:
-        """Replace the Service routes for new connections.
+    def route(
+        self, routes: netfilter.Routes, by_source: Mapping[str, netfilter.Routes] | None = None
+    ) -> None:
+        """Replace the Service routes for new connections. Some addresses may have their own.
 
         Raises:
             NetworkError: the kernel lacks nf_tables, or rejected a rule.
         """
         try:
-            self._filter.change(routes)
+            self._filter.change(routes, by_source or {})
         except netfilter.FilterError as e:
             raise NetworkError(str(e)) from e
 

@@ -69,6 +69,7 @@ class Api:
         account: maps a token to its application, or to None if it is invalid.
         is_trusted: returns whether an application is trusted, or None to deny all access.
         changed: called after each write.
+        before_list: called before a namespace's objects are listed.
         webhook: optional admission webhook, called before each write.
         port: listen port; 0 picks a free one.
     """
@@ -83,6 +84,7 @@ class Api:
         account: Callable[[str], str | None],
         is_trusted: Callable[[str], bool | None],
         changed: Callable[[], None],
+        before_list: Callable[[], None] = lambda: None,
         webhook: Webhook | None = None,
         port: int = PORT,
     ) -> None:
@@ -91,6 +93,7 @@ class Api:
         self.account = account
         self.is_trusted = is_trusted
         self.changed = changed
+        self.before_list = before_list
         self._webhook = webhook or Webhook(lambda: "ok")
         self.requests: list[str] = []
         self._context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -140,6 +143,7 @@ class Api:
         if verb == "get":
             return self.objects.get(resource, name)
         if verb == "list":
+            self.before_list()
             return self.objects.list(resource, query.get("labelSelector", ""))
         if verb == "delete":
             self._webhook.admit(self.objects.get(resource, name), is_disconnected=is_disconnected)

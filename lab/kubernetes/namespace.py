@@ -20,7 +20,7 @@ from lab.kubernetes.kinds import Object
 from lab.kubernetes.netfilter import Endpoint
 from lab.kubernetes.nodes import Nodes
 from lab.kubernetes.objects import NAME_LABEL, PLACEHOLDER, Objects, grace_of, is_expired
-from lab.kubernetes.proxy import Proxy, Routes, Slice
+from lab.kubernetes.proxy import DQLITE_POLL_S, Proxy, Routes, Slice
 from lab.kubernetes.quantities import requested_mb
 from lab.kubernetes.runner import Runner
 from lab.kubernetes.statefulsets import REVISION_LABEL, Revision, StatefulSets
@@ -61,7 +61,8 @@ class Cluster:
         # Latest readiness probe result, by pod name and address.
         self._probed: dict[tuple[str, str], bool] = {}
         self._wake = threading.Event()
-        self._applied: tuple[Routes, str, str] | None = None
+        self._applied: tuple[Routes, dict[str, Routes], str, str] | None = None
+        self._node_numbers: dict[str, int] = {}  # By pod address.
         self._proxy = Proxy(lambda: model.settings, self._apply_routes)
         certificate = sandbox.RUN / "kube-apiserver.pem"
         certificate.write_text(self._ca.api)
@@ -74,6 +75,7 @@ class Cluster:
             account=self._account,
             is_trusted=self._is_trusted,
             changed=self.changed,
+            before_list=self._wait_for_watch_cache,
             webhook=Webhook(lambda: model.settings.model_operator),
         )
         for work, name in ((self._route_loop, "endpoints"), (self._probe_loop, "kubelet")):
@@ -264,13 +266,20 @@ class Cluster:
                     self._update_load_balancer(name, service)
                 self._update_endpoints()
 
-    def _apply_routes(self, routes: Routes) -> None:
+    def _apply_routes(self, nodes: list[Routes]) -> None:
+        """Give each pod the routes of its node, and all other clients those of the first."""
         mode, api = self._model.settings.kube_api, self._model.kubernetes_address
-        before, self._applied = self._applied, (routes, mode, api)
+        routes = nodes[0]
+        by_source = {
+            address: nodes[number]
+            for address, number in self._node_numbers.items()
+            if number < len(nodes) and nodes[number] != routes
+        }
+        before, self._applied = self._applied, (routes, by_source, mode, api)
         if self._applied == before:
             return
         try:
-            self._network.route(routes)
+            self._network.route(routes, by_source)
             (self._network.block if mode == "silent" else self._unblock)(None, api)
         except NetworkError as e:
             if before is None or before[0] != routes:
@@ -333,7 +342,19 @@ class Cluster:
         for host in self._dns_records.keys() - set(map(self._model.service, services)):
             self._network.drop_name(host)
             del self._dns_records[host]
+        numbers = {name: number for number, name in enumerate(self.nodes.addresses)}
+        self._node_numbers = {
+            each["ip"]: numbers[pod["spec"]["nodeName"]]
+            for pod in self.objects.of_kind("pods").values()
+            for each in pod["status"].get("podIPs", [])
+            if "nodeName" in pod["spec"]
+        }
         self._proxy.update(slices)
+
+    def _wait_for_watch_cache(self) -> None:
+        """Delay a list. MicroK8s answers it once its next poll has updated the watch cache."""
+        if self._model.settings.proxy == "microk8s":
+            time.sleep(-time.monotonic() % DQLITE_POLL_S)
 
     def _routes(self, service: Object, addresses: list[str]) -> Routes:
         routes: Routes = {}

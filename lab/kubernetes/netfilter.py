@@ -12,7 +12,7 @@ from __future__ import annotations
 import os
 import socket
 import struct
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence, Set
 from dataclasses import dataclass
 
 from lab.families import socket_family
@@ -66,18 +66,27 @@ class Filter:
         # Each address family gets its own table when it is first used.
         self._families = {socket.AF_INET}
 
-    def change(self, routes: Routes) -> None:
+    def change(self, routes: Routes, by_source: Mapping[str, Routes]) -> None:
         """Replace all routes. Established connections are unaffected.
+
+        Args:
+            by_source: the routes that an address has in place of ``routes``.
 
         Raises:
             FilterError: the kernel rejected the update.
         """
-        self._families |= {socket_family(address) for address, _ in routes}
+        tables = [*by_source.items(), ("", routes)]
+        self._families |= {socket_family(address) for _, each in tables for address, _ in each}
         batch = _Batch()
         for family in self._families:
-            own = {at: to for at, to in routes.items() if socket_family(at[0]) == family}
             _empty_table(batch, family)
-            _add_routes(batch, family, own)
+            targets = set()
+            for source, table in tables:
+                if not source or socket_family(source) == family:
+                    own = {at: to for at, to in table.items() if socket_family(at[0]) == family}
+                    _add_routes(batch, family, own, source)
+                    targets |= {at for endpoints in own.values() for at, _ in endpoints}
+            _add_hairpins(batch, family, targets)
         self._within(batch.send)
 
 
@@ -96,21 +105,25 @@ def _empty_table(batch: _Batch, family: int) -> None:
         batch.add(family, _DELETE_RULE, _text(1, _TABLE) + _text(2, chain.name))
 
 
-def _add_routes(batch: _Batch, family: int, routes: Routes) -> None:
+def _add_routes(batch: _Batch, family: int, routes: Routes, source: str) -> None:
+    """Add the routes of one source address, which no later rule overrides, or of all."""
+    sender = _match_address(_SOURCE, source) if source else ()
     for service, endpoints in routes.items():
+        match = (*sender, *_match_service(service))
         for index, endpoint in enumerate(endpoints):
             chance = _match_random(len(endpoints) - index)
-            batch.rule(
-                family, _TO_ENDPOINTS, *_match_service(service), *chance, *_translate(endpoint)
-            )
+            batch.rule(family, _TO_ENDPOINTS, *match, *chance, *_translate(endpoint))
         if not endpoints:
-            batch.rule(
-                family, _REFUSED, *_match_service(service), _expression("reject", _TCP_RESET)
-            )
+            batch.rule(family, _REFUSED, *match, _expression("reject", _TCP_RESET))
+    if source:
+        for chain in (_TO_ENDPOINTS, _REFUSED):
+            batch.rule(family, chain, *sender, _ACCEPT)
+
+
+def _add_hairpins(batch: _Batch, family: int, addresses: Set[str]) -> None:
     # Conntrack stays active only while a rule needs it, so keep one that never matches.
     unspecified = "::" if family == socket.AF_INET6 else "0.0.0.0"
-    addresses = {unspecified} | {at for endpoints in routes.values() for at, _ in endpoints}
-    for address in sorted(addresses):
+    for address in sorted({unspecified, *addresses}):
         # Masquerade hairpin traffic: a pod drops incoming packets from its own address.
         batch.rule(
             family,
@@ -260,4 +273,6 @@ def _translate(endpoint: Endpoint) -> tuple[bytes, ...]:
     )
 
 
+_ACCEPT = _expression("immediate", _numbers(0) + _nested(2, _nested(2, _numbers(1))))
+"""Ends a chain: loads the verdict NF_ACCEPT into register 0."""
 _TCP_RESET = _attribute(1, _number(1)) + _attribute(2, b"\0")

@@ -12,6 +12,7 @@ from lab.model.checks import boolean
 from lab.model.errors import ModelError
 
 MAX_NODES = 32
+PROXIES = ("kube-proxy", "kube-proxy-1.33", "cilium", "microk8s")
 PROFILES: Mapping[str, Mapping[str, Any]] = {
     "none": {},
     "field": {
@@ -71,6 +72,7 @@ class Settings:
     memory_mb: int = 0
     kube_api: Literal["ok", "off", "silent", "forbidden", "absent"] = "ok"
     model_operator: Literal["ok", "slow", "gone"] = "ok"
+    proxy: str = "kube-proxy"
     service_delay_s: float = 0.0
     service_pause_s: float = 0.0
     nodes: int = 1
@@ -106,6 +108,7 @@ class Settings:
             "notices": ("root", "all"),
             "kube_api": ("ok", "off", "silent", "forbidden", "absent"),
             "model_operator": ("ok", "slow", "gone"),
+            "proxy": PROXIES,
             "scheduler": ("spread", "pack"),
             "load_balancer": ("ok", "pending"),
             "profile": tuple(PROFILES),

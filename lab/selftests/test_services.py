@@ -71,6 +71,22 @@ def test_established_connection_survives_route_change() -> None:
 
 
 @sandboxed
+def test_pod_can_have_routes_of_its_own() -> None:
+    network = Network("m")
+    first, second = started_pods(network, 2)
+    start_server(first)
+    served, refused = {(SERVICE, PORT): [(first.ip, PORT)]}, {(SERVICE, PORT): []}
+    network.route(served, {second.ip: refused})
+    assert call()[0] == "app-0" and not connects(second, SERVICE, PORT)
+    network.route(served, {second.ip: {}})
+    assert times_out(second, SERVICE, PORT)
+    network.route(refused, {second.ip: served})
+    assert connects(second, SERVICE, PORT)
+    with pytest.raises(ConnectionRefusedError):
+        call()
+
+
+@sandboxed
 def test_service_supports_hairpin_and_respects_partitions() -> None:
     network = Network("m")
     first, second = started_pods(network, 2)
