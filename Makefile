@@ -232,7 +232,7 @@ bench: $(setup_done) ## Deployment, scaling and failover (CHARM, IMAGE, BESIDE, 
 bench-changes: $(setup_done) ## Hooks and restarts of each routine change (BESIDE, ARGS)
 	@$(PYTHON_M) trials.bench.changes $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
-bench-handover: $(setup_done) ## The longest request in 20 switchovers and 20 deleted pods (ARGS)
+bench-handover: $(setup_done) ## Pause, retries and stale reads in 50 switchovers with each proxy (ARGS)
 	@$(PYTHON_M) trials.bench.handover $(ARGS)
 
 bench-throughput: $(setup_done) ## Requests per second, compared with a bare Redis

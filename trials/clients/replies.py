@@ -3,9 +3,9 @@
 
 """Clients with five usage patterns that record every error reply and failed retry.
 
-After a closed connection or a timeout they retry once without delay, like the Ruby client. They
-parse RESP themselves, because redis-py drops some error codes and reports others as connection
-errors.
+After a closed connection or a timeout they retry without delay, by default once, like the Ruby
+client. They parse RESP themselves, because redis-py drops some error codes and reports others as
+connection errors.
 """
 
 from __future__ import annotations
@@ -52,28 +52,30 @@ class Observation(Record):
         client: how it finds the primary and its key in ``STYLES``, such as ``Service blocked``.
         kind: the error code, such as ``READONLY``; empty without an error reply.
         took_s: the duration of a successful request that was slow or retried.
-        retry_error: why the second attempt of a request got no reply either.
+        retries: how many that request needed.
+        retry_error: why the last attempt of a request got no reply either.
         at_s: the monotonic time at which the request ended.
     """
 
     client: str
     kind: str = ""
     took_s: float = 0.0
+    retries: int = 0
     retry_error: str = ""
     at_s: float = field(default_factory=time.monotonic, compare=False)
 
 
-class _RefusedError(Exception):
+class RefusedError(Exception):
     """The server has sent error replies; the arguments are their codes."""
 
 
 class _Connection:
     """A minimal RESP connection; raises ``OSError`` if there is no reply."""
 
-    def __init__(self, host: str, port: int, access: wire.Access):
+    def __init__(self, host: str, port: int, access: wire.Access, timeout_s: float):
         is_tls = access.ca and not (access.either and not wire.speaks_tls(host, port))
         self._socket = socket.create_connection((host, port), wire.SOCKET_TIMEOUT_S)
-        self._socket.settimeout(TIMEOUT_S)
+        self._socket.settimeout(timeout_s)
         if is_tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
             context.check_hostname = False
@@ -89,7 +91,7 @@ class _Connection:
         self._socket.close()
 
     def send(self, *commands: Sequence[str]) -> list[Reply]:
-        """Send a pipeline and return its replies; raises _RefusedError."""
+        """Send a pipeline and return its replies; raises RefusedError."""
         text = "".join(
             f"*{len(words)}\r\n" + "".join(f"${len(w.encode())}\r\n{w}\r\n" for w in words)
             for words in commands
@@ -100,7 +102,7 @@ class _Connection:
         finally:
             # Report error replies even if the connection closed before the last reply.
             if self._errors:
-                raise _RefusedError(*self._errors)
+                raise RefusedError(*self._errors)
 
     def _read(self) -> Reply:
         line = self._stream.readline().decode()
@@ -119,24 +121,26 @@ class _Connection:
 
 
 @contextmanager
-def _logged_in(host: str, port: int, access: wire.Access) -> Iterator[_Connection]:
+def logged_in(
+    host: str, port: int, access: wire.Access, timeout_s: float = TIMEOUT_S
+) -> Iterator[_Connection]:
     user, password = access.redis_user, access.redis_password
     if port == wire.SENTINEL_PORT:
         user, password = access.sentinel_user, access.sentinel_password
-    with closing(_Connection(host, port, access)) as connection:
+    with closing(_Connection(host, port, access, timeout_s)) as connection:
         if password is not None:
             connection.send(("AUTH", user, password))
         yield connection
 
 
-def _by_sentinel(access: wire.Access) -> Callable[[], str]:
+def by_sentinel(access: wire.Access) -> Callable[[], str]:
     """Return a function that discovers the primary like redis-py, rotating through Sentinels."""
     hosts = deque(access.hosts)
 
     def find() -> str:
         for _ in access.hosts:
             hosts.rotate()
-            with suppress(OSError), _logged_in(hosts[0], wire.SENTINEL_PORT, access) as sentinel:
+            with suppress(OSError), logged_in(hosts[0], wire.SENTINEL_PORT, access) as sentinel:
                 (reply,) = sentinel.send(("SENTINEL", "MASTER", access.name))
                 return wire.pairs(reply)["ip"]
         raise ConnectionError("no Sentinel answers")
@@ -150,11 +154,14 @@ class _Client:
     ``style`` selects the commands: plain, blocked, subscribed, pipelined or transactional.
     """
 
-    def __init__(self, access: wire.Access, name: str, style: str, find: Callable[[], str]):
+    def __init__(
+        self, access: wire.Access, name: str, style: str, find: Callable[[], str], retries: int
+    ):
         self._access = access
         self._name = name
         self._style = style
         self._find = find
+        self._retries = retries
         self._connection: _Connection | None = None
         self._cleanup = ExitStack()
 
@@ -162,35 +169,39 @@ class _Client:
         is_served = False
         while not ended.wait(PERIOD_S):
             try:
-                took_s = self._request()
-            except _RefusedError as e:
+                took_s, retries = self._request()
+            except RefusedError as e:
                 for kind in e.args:
                     record(Observation(self._name, kind))
             except OSError as e:
                 record(Observation(self._name, retry_error=type(e).__name__))
             else:
                 if took_s or not is_served:
-                    record(Observation(self._name, took_s=took_s))
+                    record(Observation(self._name, took_s=took_s, retries=retries))
                 is_served = True
         self._disconnect()
 
-    def _request(self) -> float:
-        """Send a request with one retry; return the total duration if slow or retried, else 0."""
-        start_s = time.monotonic()
-        with suppress(OSError):
-            self._attempt()
-            took_s = time.monotonic() - start_s
-            return took_s if took_s >= SLOW_S else 0.0
-        self._attempt()
-        return time.monotonic() - start_s
+    def _request(self) -> tuple[float, int]:
+        """Send a request; return its duration if slow or retried, else 0, and its retries."""
+        start_s, retries = time.monotonic(), 0
+        while True:
+            try:
+                self._attempt()
+            except OSError:
+                if retries == self._retries:
+                    raise
+                retries += 1
+            else:
+                took_s = time.monotonic() - start_s
+                return took_s if retries or took_s >= SLOW_S else 0.0, retries
 
     def _attempt(self) -> None:
         try:
             if self._connection is None:
-                login = _logged_in(self._find(), wire.REDIS_PORT, self._access)
+                login = logged_in(self._find(), wire.REDIS_PORT, self._access)
                 self._connection = self._cleanup.enter_context(login)
             self._connection.send(*(command.split() for command in STYLES[self._style]))
-        except (OSError, _RefusedError):
+        except (OSError, RefusedError):
             self._disconnect()
             raise
         if self._style == "plain":
@@ -203,7 +214,7 @@ class _Client:
 
 @contextmanager
 def running(
-    access: wire.Access, service: str, record: Callable[[Observation], None]
+    access: wire.Access, service: str, record: Callable[[Observation], None], retries: int = 1
 ) -> Iterator[None]:
     """Run one client thread for each command pattern in ``STYLES`` during the block.
 
@@ -213,11 +224,11 @@ def running(
     ended = threading.Event()
     with ExitStack() as threads:
         for style in STYLES:
-            routes = {"Sentinel": _by_sentinel(access)}
+            routes = {"Sentinel": by_sentinel(access)}
             if service:
                 routes["Service"] = lambda: service
             for route, find in routes.items():
-                client = _Client(access, f"{route} {style}", style, find)
+                client = _Client(access, f"{route} {style}", style, find, retries)
                 thread = threading.Thread(target=client.run, args=(record, ended))
                 thread.start()
                 threads.callback(thread.join)
@@ -237,12 +248,12 @@ def served(seen: Sequence[Observation]) -> set[str]:
 
 
 def failed_retries(seen: Sequence[Observation]) -> dict[str, int]:
-    """Return how many requests failed at both attempts, by client and cause."""
+    """Return how many requests failed at every attempt, by client and cause."""
     return dict(Counter(f"{s.client} ({s.retry_error})" for s in seen if s.retry_error))
 
 
 def longest_request_s(seen: Sequence[Observation]) -> float:
-    """Return the longest duration of a request with its retry, excluding blocking commands."""
+    """Return the longest duration of a request with its retries, excluding blocking commands."""
     return max((each.took_s for each in seen if not each.client.endswith("blocked")), default=0.0)
 
 
@@ -250,10 +261,17 @@ class RepliesProcess(ClientProcess):
     """Runs the clients that record error replies, in a subprocess on the model's network."""
 
     def __init__(
-        self, spawn: Callable[..., subprocess.Popen], access: wire.Access, service: str, log: Path
+        self,
+        spawn: Callable[..., subprocess.Popen],
+        access: wire.Access,
+        service: str,
+        log: Path,
+        retries: int = 1,
     ):
         self._clients = len(STYLES) * (2 if service else 1)
-        super().__init__(spawn, __name__, access, log=log, settings={"service": service})
+        super().__init__(
+            spawn, __name__, access, log=log, settings={"service": service, "retries": retries}
+        )
 
     def seen(self) -> list[Observation]:
         """Return the records so far."""
@@ -274,7 +292,8 @@ def main() -> None:
         lines = [records.get().to_json() for _ in range(records.qsize())]
         return f"[{', '.join(lines)}]", 0.1
 
-    with running(wire.Access.from_mapping(settings), settings["service"], records.put):
+    access = wire.Access.from_mapping(settings)
+    with running(access, settings["service"], records.put, settings["retries"]):
         run_client(collect, settings)
 
 
