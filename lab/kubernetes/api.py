@@ -84,7 +84,7 @@ class Api:
         account: Callable[[str], str | None],
         is_trusted: Callable[[str], bool | None],
         changed: Callable[[], None],
-        before_list: Callable[[], None] = lambda: None,
+        before_list: Callable[[], object] = lambda: None,
         webhook: Webhook | None = None,
         port: int = PORT,
     ) -> None:

@@ -5,6 +5,9 @@
 
 from __future__ import annotations
 
+import socket
+import time
+
 import pytest
 
 import constants as c
@@ -42,6 +45,25 @@ def test_target_holds_writes_until_a_replica_can_replace_it(real_cluster: RealCl
         assert replica.priority == c.ELIGIBLE
         assert process.wait(TIMEOUT_S) == 0, node.log("hand-over")
     wait_until(lambda: "held" in real_cluster.keys(other.host), "the write is replicated")
+
+
+def test_target_holds_writes_while_clients_can_read_from_old_primary(real_cluster: RealCluster):
+    node, (target, _) = real_cluster.primary_node, real_cluster.replica_nodes
+    guards = []
+
+    def delay_disconnection(command: Command) -> None:
+        if command.words.startswith("CLIENT KILL ID"):
+            time.sleep(0.5)  # The replica attaches meanwhile.
+            guards.append(write_guard(target))
+
+    with (
+        socket.create_connection((node.host, c.REDIS_PORT), TIMEOUT_S) as client,
+        proxy_for(node, real_cluster.hosts, delay_disconnection),
+    ):
+        node.set(replyTimeout=TIMEOUT_S, pauseMS=int(TIMEOUT_S * 1000))
+        assert hand_over(node, target.host) == 0, node.log("hand-over")
+        assert client.recv(1) == b""
+    assert guards and set(guards) == {int(c.START_GUARD)}
 
 
 @pytest.mark.extended

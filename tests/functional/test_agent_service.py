@@ -46,9 +46,10 @@ OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": APP, "uid": "1-
 PRIMARY, REPLICAS = f"{APP}-primary-external", f"{APP}-replicas-external"
 POD_NAME = "statefulset.kubernetes.io/pod-name"
 AT_REST = {NAME_LABEL: APP, "role": "primary"}
-NARROWED = {NAME_LABEL: APP, POD_NAME: f"{APP}-1"}
+NARROWED = {NAME_LABEL: APP, POD_NAME: f"{APP}-0"}
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
 SERVICES_CHANNEL, STUCK_CHANNEL = "redis-k8s:services", "redis-k8s:services-stuck"
+PROMOTION_CHANNEL = "redis-k8s:promotion"
 PAUSE_CHANNEL, MOVING_CHANNEL = "redis-k8s:pause", "redis-k8s:services-moving"
 MARK = {"redis-k8s/annotations": ""}
 
@@ -253,16 +254,17 @@ def test_service_moves_in_one_change_although_agent_is_killed(server: Server, la
             server.kill_agent()
             killed.set()
 
-    with server.handing_over():
+    with as_target(server, has_trust=False):
         server.api.changed = after_write
-        server.set_primary(1)
+        announce_promotion(server, PROMOTION_CHANNEL)
+        server.set_primary(0)
         assert killed.wait(TIMEOUT_S)
     assert selectors == [NARROWED, NARROWED, NARROWED, AT_REST][:last_step]
     server.node.set(host=HOSTS[1])
     server.start_agent()
     wait_until(lambda: selectors[-1] == AT_REST, "the other pod's agent restores the selector")
-    assert server.roles == ["replica", "primary", None]
-    assert all(each == [f"{APP}-1"] for each in endpoints)
+    assert server.roles == ["primary", "replica", None]
+    assert all(each == [f"{APP}-0"] for each in endpoints)
 
 
 @pytest.mark.extended
@@ -272,43 +274,60 @@ def test_service_moves_in_one_change_although_agent_is_killed(server: Server, la
 def test_only_labels_move_where_narrowing_is_unsafe(server: Server, reason: str):
     selectors = []
     limit_s = 1 if reason == "deadline" else TIMEOUT_S
-    with server.handing_over(is_locked=reason != "no handover", narrowing_limit_s=limit_s):
+    with as_target(server, reason != "no handover", has_trust=False, narrowing_limit_s=limit_s):
         if reason == "no label with its name":
-            del server.objects.of_kind("pods")[f"{APP}-1"]["metadata"]["labels"][POD_NAME]
+            del server.objects.of_kind("pods")[f"{APP}-0"]["metadata"]["labels"][POD_NAME]
         elif reason == "primary too":
             spec = {"type": "NodePort", "selector": AT_REST, "ports": [{"port": 6379}]}
             server.objects.create("services", NAMESPACE, {"metadata": {"name": "x"}, "spec": spec})
         elif reason == "deadline":
             server.model_operator = "gone"
         server.api.changed = lambda: selectors.append(server.selector())
-        server.set_primary(1)
-        server.wait_for_route(1)
+        announce_promotion(server, PROMOTION_CHANNEL)
+        server.set_primary(0)
+        server.wait_for_route(0)
     assert selectors == [AT_REST, AT_REST]
-    assert server.roles == ["replica", "primary", None]
+    assert server.roles == ["primary", "replica", None]
     assert reason in server.node.log("service")
 
 
-def announce_promotion(server: Server) -> None:
-    """Ask the agent of the first pod to leave the Service for reads, as a handover does."""
+def announce_promotion(server: Server, channel: str = SERVICES_CHANNEL) -> None:
+    """Tell the agent of the first pod that it is the target, as a handover does."""
     with login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"]) as client:
-        wait_until(lambda: client.publish(SERVICES_CHANNEL, 100), "the agent listens")
+        wait_until(lambda: client.publish(channel, 100), "the agent listens")
 
 
 @contextmanager
-def as_target(server: Server, is_locked: bool = True) -> Iterator[None]:
-    """Make the first pod one of two replicas, with the Services that trust brings."""
+def as_target(
+    server: Server,
+    is_locked: bool = True,
+    has_trust: bool = True,
+    narrowing_limit_s: float = TIMEOUT_S,
+) -> Iterator[None]:
+    """Make the first pod one of two replicas, by default with the Services that trust brings."""
     server.pod(2, APP)
     server.objects.set_part("pods", f"{APP}-2", "status", READY)
     labels = {"role": "replica", "redis-k8s/stage": "joined", EXEMPT_LABEL: "true"}
     server.objects.of_kind("pods")[f"{APP}-2"]["metadata"]["labels"] |= labels
-    for name, role in (("primary", "primary"), ("replicas", "replica")):
+    for name, role in (("primary", "primary"), ("replicas", "replica")) if has_trust else ():
         spec = {"selector": AT_REST | {"role": role}, "ports": [{"port": 6379}]}
         metadata = {"name": f"{APP}-{name}", "labels": {NAME_LABEL: APP}}
         server.objects.create("services", NAMESPACE, {"metadata": metadata, "spec": spec})
-    with server.handing_over(is_locked):
+    with server.handing_over(is_locked, narrowing_limit_s):
         server.set_primary(1)
         server.wait_for_route(1)
         yield
+
+
+def test_new_primary_is_labelled_while_pods_cannot_be_listed(server: Server):
+    may_list = threading.Event()
+    with as_target(server, is_locked=False):
+        server.api.before_list = lambda: may_list.wait(2 * TIMEOUT_S)
+        server.set_primary(0)
+        wait_until(lambda: server.roles[0] == "primary", "the new primary is labelled")
+        may_list.set()
+        server.wait_for_route(0)
+    assert server.roles[:2] == ["primary", "replica"]
 
 
 @pytest.mark.parametrize(
@@ -369,17 +388,20 @@ def test_only_a_target_moves_labels_before_most_sentinels_agree(server: Server, 
 
 
 @pytest.mark.extended
-def test_labels_that_miss_the_sync_hold_the_handover_until_the_next(server: Server):
+@pytest.mark.parametrize(("delay_s", "held_s"), [(0, 0.6), (1, 1.2)], ids=["tick", "next sync"])
+def test_target_holds_the_handover_until_every_node_has_the_labels(
+    server: Server, delay_s: int, held_s: float
+):
     client, changed_s = login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"]), []
     with as_target(server):
         server.api.changed = lambda: changed_s.append(time.monotonic())
         announce_promotion(server)
         wait_until(lambda: client.pubsub_numsub(MOVING_CHANNEL)[0][1], "the target subscribes")
-        time.sleep(1)  # The sync passes.
+        time.sleep(delay_s)  # After a second, the sync has passed.
         server.set_primary(0)
         wait_until(lambda: not client.pubsub_numsub(MOVING_CHANNEL)[0][1], "that ends")
-        assert time.monotonic() - changed_s[2] >= 1.2
-    assert "time_to_sync=-" in server.node.log("service")
+        assert time.monotonic() - changed_s[2] >= held_s
+    assert "time_to_sync=" + "-" * delay_s in server.node.log("service")
 
 
 @contextmanager
@@ -420,7 +442,7 @@ def test_target_stays_in_reads(server: Server, reason: str):
         if reason == "no other replica":
             server.objects.mark_terminating(f"{APP}-2")
         announce_promotion(server)
-        wait_until(lambda: f'promotion reason="{reason}' in server.node.log("service"), reason)
+        wait_until(lambda: f'later reason="{reason}' in server.node.log("service"), reason)
     assert server.roles[0] == "replica"
 
 
@@ -445,7 +467,7 @@ def test_narrowed_selector_is_restored_while_no_primary_is_known(server: Server)
 
 @pytest.mark.extended
 def test_selector_that_names_another_pod_is_restored_before_route_is_reported(server: Server):
-    spec = {"selector": NARROWED | AT_REST, "publishNotReadyAddresses": True}
+    spec = {"selector": AT_REST | {POD_NAME: f"{APP}-1"}, "publishNotReadyAddresses": True}
     server.objects.of_kind("services")[APP]["spec"] |= spec
     server.start_and_route()
     assert server.selector() == AT_REST

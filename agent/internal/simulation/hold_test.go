@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 )
 
@@ -96,7 +97,9 @@ func TestScriptsOfTheHold(t *testing.T) {
 		{"the pause blocks the Sentinel of the failover", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
 			w.untilStage(electing).sentinel.helloAt = w.now
-			w.require(w.runUntil(700*ms, b.redis.acceptsWrites), "the handover is not delayed")
+			due := w.now + 700*ms + node.NodeTick
+			w.delayService(0)
+			w.require(w.runUntil(due-w.now, b.redis.acceptsWrites), "the handover is not delayed")
 		}},
 		{"the Sentinel of a handover is cut off after the promotion", three, func(w *world, a, b, c *unit) {
 			b.handOver(a, b.host)

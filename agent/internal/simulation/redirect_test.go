@@ -29,42 +29,48 @@ func (w *world) delayService(d time.Duration) {
 }
 
 func TestScriptsOfRedirectedClients(t *testing.T) {
+	neverMoves := func(w *world, a, b, c *unit) {
+		a.handOver(a, b.host)
+		w.delayService(time.Minute)
+		w.require(w.runUntil(3500*ms, b.redis.acceptsWrites), "writes resume")
+		w.require(w.hasSeen(clientsDisconnected), "the clients are disconnected")
+		w.require(w.runUntil(6*second, func() bool { return !a.redis.isPrimary() }), "the old primary is demoted")
+		w.require(b.redis.acceptsWrites(), "the pause has caused no failover")
+	}
 	runScripts(t, []script{
-		{"clients and hooks wait for a slow Service that one agent can move", three, func(w *world, a, b, c *unit) {
+		{"clients, writes and hooks wait for a slow Service", three, func(w *world, a, b, c *unit) {
 			a.subscribe(node.StuckChannel)
 			b.subscribe(node.StuckChannel)
 			a.handOver(a, b.host)
 			w.until(a.redis.isPaused)
 			w.require(a.holdsHooks() && b.holdsHooks() && c.holdsHooks(), "hooks are held")
-			w.delayService(4 * second)
+			w.delayService(700 * ms)
+			w.until(func() bool { return w.service.endpoint == b })
+			w.runFor(node.NodeTick)
+			w.require(!w.hasSeen(clientsDisconnected), "the other nodes have their tick")
+			w.require(!b.redis.acceptsWrites(), "no read of the old primary is stale")
 			w.untilEvent(clientsDisconnected)
-			w.require(w.service.endpoint == b, "the Service has moved")
 			w.runFor(2 * step)
 			w.require(!a.holdsHooks() && !b.holdsHooks() && !c.holdsHooks(), "hooks may run")
 		}},
 		{"clients wait while the target's agent reports that other nodes may lag", three, func(w *world, a, b, c *unit) {
 			b.subscribe(node.MovingChannel)
 			a.handOver(a, b.host)
-			w.until(func() bool { return w.service.endpoint == b })
+			w.delayService(0)
 			w.runFor(second)
 			w.require(!w.hasSeen(clientsDisconnected), "the clients stay connected")
 			w.require(w.runUntil(2500*ms, func() bool { return w.hasSeen(clientsDisconnected) }), "that agent may be frozen")
 		}},
-		{"neither waits for a Service that no agent can move", three, func(w *world, a, b, c *unit) {
+		{"hooks do not wait for a Service that no agent can move", three, func(w *world, a, b, c *unit) {
 			for _, u := range w.plannedUnits() {
 				u.subscribe(node.StuckChannel)
 			}
 			a.handOver(a, b.host)
 			w.delayService(time.Minute)
 			w.require(!c.holdsHooks(), "hooks may run")
-			w.require(w.runUntil(3500*ms, func() bool { return w.hasSeen(clientsDisconnected) }), "the clients are disconnected")
 		}},
-		{"only the demotion disconnects clients if the pause must end", three, func(w *world, a, b, c *unit) {
-			a.handOver(a, b.host)
-			w.delayService(time.Minute)
-			w.require(w.runUntil(6*second, func() bool { return !a.redis.isPrimary() }), "the old primary is demoted")
-			w.require(!w.hasSeen(clientsDisconnected), "they were not disconnected before")
-		}},
+		{"clients are disconnected before the first write, however late the Service is", three, neverMoves},
+		{"the same with a quorum", withQuorum, neverMoves},
 	})
 }
 
@@ -113,7 +119,9 @@ func TestScriptsOfLastHandoverInRollout(t *testing.T) {
 	lateHello := func(w *world, a, b, c *unit) {
 		a.stopPod()
 		w.untilStage(reconfiguring).sentinel.helloAt = w.now + helloPeriod
-		w.require(w.runUntil(second, func() bool { return w.lastWriter != a }), "writes resume")
+		promotedAt := w.now
+		w.delayService(0)
+		w.require(w.runUntil(second-w.since(promotedAt), func() bool { return w.lastWriter != a }), "writes resume")
 		w.settle(30*second, 0)
 	}
 	runScripts(t, []script{

@@ -11,9 +11,14 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// redirectLimit is how long a handover waits for clients to be routed to the new primary before it demotes the old primary. The
-// limit is below the 8 s after which Sentinel would demote the old primary itself.
-const redirectLimit = 5 * time.Second
+const (
+	// disconnectLimit is how long clients wait for the primary Service. An outage of the Kubernetes API must not block those that
+	// use Sentinel.
+	disconnectLimit = 3 * time.Second
+	// redirectLimit is how long a handover waits for clients to be routed to the new primary before it demotes the old primary. The
+	// limit is below the 8 s after which Sentinel would demote the old primary itself.
+	redirectLimit = 5 * time.Second
+)
 
 // redirect waits for the Sentinels and the primary Service to route clients to the new primary.
 type redirect struct {
@@ -25,8 +30,8 @@ type redirect struct {
 
 // redirectClients disconnects the old primary's clients, so that they reconnect to the new primary.
 //
-// Many clients retry only once. So before disconnecting them, it waits until the primary Service and the Sentinels point to the
-// new primary. It waits only for Sentinels on the responsive hosts at this stage, because a timeout would delay every client.
+// Many clients retry only once. So before disconnecting them, it waits until the Sentinels and every node's Service point to
+// the new primary. It waits only for Sentinels on the responsive hosts at this stage, because a timeout would delay every client.
 //
 // It then waits until no client is routed to the old primary, so that the demotion causes no READONLY errors. All waits share one
 // deadline, redirectLimit.
@@ -35,30 +40,46 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 	errlog.Warn(err, "handover: the primary Service cannot be probed")
 	r := redirect{h, node.RedisAt(h.cluster, primary), service, poll.Now().Add(redirectLimit)}
 
-	// A Kubernetes API outage must not block clients that use Sentinel. By this time, a request to a silent API has failed.
-	givesUpAt := poll.Now().Add(3 * h.cluster.Limits.ReplyTimeout)
+	givesUpAt := poll.Now().Add(disconnectLimit)
+	isLate := func() bool { return h.hasDisconnected.Load() || poll.Now().After(givesUpAt) }
 	r.waitForService(ctx, func(ctx context.Context) bool {
-		if poll.Now().After(givesUpAt) && h.isServiceStuck(ctx, responsive) {
-			slog.Warn("handover: no agent can move the primary Service; its clients may have to reconnect more than once")
+		if isLate() {
+			slog.Warn("handover: the primary Service is late; its clients may have to reconnect more than once")
 			return true
+		} else if !service.RoutesOnlyToSuccessor(ctx) {
+			return false
 		}
-		// Asking first spares the probes while the labels move. Ask again, because the promotion has closed that subscription.
-		// The agent that holds it may be frozen.
-		isMoving := func() bool { return poll.Now().Before(givesUpAt) && r.primary.HasSubscriber(ctx, node.MovingChannel) }
-		return !isMoving() && service.RoutesOnlyToSuccessor(ctx) && !isMoving()
+		r.waitForOtherNodes(ctx, isLate)
+		return true
 	})
 	r.waitForSentinels(ctx, responsive)
-	if poll.Now().After(r.deadline) {
-		return // The demotion disconnects the clients.
-	}
-	h.failures.Record(h.redis.CloseAppClients(ctx), "handover: the clients of the old primary cannot be disconnected")
-	slog.Info("handover: the clients are disconnected", "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
+	h.disconnectClients(ctx)
 	h.releaseHooks()
 
 	r.waitForSentinels(ctx, config.Without(h.cluster.PeersAndLeaving(), responsive...))
 	r.waitForService(ctx, service.HasSettled)
 	// A client may have been given the old address just now.
 	poll.Sleep(poll.Short)
+}
+
+// disconnectClients closes the connections of the old primary's clients, unless that has been done.
+func (h *Handover) disconnectClients(ctx context.Context) {
+	if !h.hasDisconnected.Load() {
+		errlog.Warn(h.redis.CloseAppClients(ctx), "handover: the clients of the old primary cannot be disconnected")
+		h.hasDisconnected.Store(true)
+		slog.Info("handover: the clients are disconnected", "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
+	}
+}
+
+// waitForOtherNodes waits until every Kubernetes node should route as this one does. That takes a whole tick from now, unless the
+// target's agent counts it from its last change.
+func (r *redirect) waitForOtherNodes(ctx context.Context, isLate func() bool) {
+	skew := node.NodeTick + node.NodeSkew/2
+	for !isLate() && r.primary.HasSubscriber(ctx, node.MovingChannel) {
+		skew = node.NodeSkew
+		poll.Sleep(poll.Fast)
+	}
+	poll.Sleep(skew - r.service.RoutedFor())
 }
 
 // waitForSentinels waits until SENTINEL MASTER shows the new primary on each host. Some clients use that command for discovery.

@@ -41,6 +41,8 @@ type Handover struct {
 	releaseHooks func()   // ends holdHooks
 	services     []string // hosts of the primary's Services, besides that of the application
 
+	hasDisconnected atomic.Bool // the clients of the old primary, which would otherwise read stale data
+
 	finalOffset int   // of the paused primary
 	unelectable error // why failover-quorum would let none of the targets accept writes; nil if it would
 }
@@ -277,7 +279,11 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
 	var group poll.Group
 	var isHeld bool // The agents then decide which replica is eligible.
 	group.Go(func() {
-		isHeld = primary == held.target.Host && !held.release(ctx, others)
+		if primary == held.target.Host {
+			isHeld = !held.release(ctx, others)
+		} else {
+			h.disconnectClients(ctx) // Nothing holds the writes of that replica.
+		}
 		if held.end(ctx); !isHeld {
 			poll.Each(others, func(host string) { h.makeEligible(ctx, host, primary) })
 		}
@@ -290,6 +296,7 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
 	demote := func() {
 		if !isDemoted.Swap(true) {
 			errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
+			h.hasDisconnected.Store(true)
 			if h.redis.IsReplica(ctx) {
 				h.resumeWrites(ctx, h.redis.SetGuard)
 			}

@@ -16,13 +16,18 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// sentinelTick exceeds the period of Sentinel's timer.
-const sentinelTick = 120 * time.Millisecond
+const (
+	// sentinelTick exceeds the period of Sentinel's timer.
+	sentinelTick = 120 * time.Millisecond
+	// downMarginMS is how long before a Sentinel would report the paused target down the hold stops waiting for the clients.
+	downMarginMS = 500
+)
 
 var errNotElected = errors.New("it has not won the election")
 
 // hold keeps the target from acknowledging writes until a single fault can no longer undo its promotion: most Sentinels name it,
-// and a replica that can replace it is attached.
+// and a replica that can replace it is attached. It also waits until the old primary's clients are disconnected, because the pause
+// does not stop their reads.
 //
 // The target is suspended and locked like the old primary. The fence protects the data, and the pause only spares clients the
 // errors. So the pause may end at any time, and if this process dies, the target's agent lowers the fence as after a start.
@@ -38,6 +43,7 @@ type hold struct {
 	isActive     bool
 	namedAt      map[string]time.Time // when each voter last named the target
 	firstNamedAt time.Time
+	isNearlyDown bool // the pause blocks a Sentinel's PING, and that Sentinel will soon report the target down
 }
 
 // lockTarget prepares a hold. The caller must end it.
@@ -111,6 +117,7 @@ func (o *hold) noteSentinel(ctx context.Context, host string, s topology.Sentine
 			poll.Go(func() { o.spreadPromotion(ctx, host) })
 		}
 	}
+	o.isNearlyDown = o.isNearlyDown || s.Recorded == target && s.DownAfterMS-s.SilentMS < downMarginMS
 	// The pause blocks Sentinel's hello, and behind it the promotion, INFO and PING. Let them pass while no client is sent here.
 	seen, _ := s.Replica(target)
 	isBlocked := seen.PendingCommands > 0 && (host == o.executor || seen.SilentMS > o.cluster.PauseMS/2)
@@ -164,6 +171,13 @@ func (o *hold) tally() (isOverdue bool, err error) {
 	return poll.Since(o.firstNamedAt) > c.Pause(), err
 }
 
+// awaitsClients reports whether the old primary still has its clients, and the pause may continue for their sake.
+func (o *hold) awaitsClients() bool {
+	o.lock.Lock()
+	defer o.lock.Unlock()
+	return !o.hasDisconnected.Load() && !o.isNearlyDown
+}
+
 // release lets the promoted target accept writes as soon as that is safe; the caller then ends the hold.
 // replicas are expected to attach.
 func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
@@ -177,6 +191,7 @@ func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
 		slog.Warn("handover: the new primary refuses writes until its own agent finds them safe", "reason", err)
 		var group poll.Group
 		group.Go(func() { o.unpause(ctx) })
+		group.Go(func() { o.disconnectClients(ctx) })
 		if !o.isPromoted(&seen) {
 			o.offerReplicas(ctx, replicas)
 		}
@@ -187,6 +202,8 @@ func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
 	// A replica that has just failed must not prolong the pause.
 	brief, cancel := context.WithDeadline(ctx, poll.Now().Add(o.cluster.Pause()/4))
 	defer cancel()
+	var group poll.Group
+	group.Go(func() { o.disconnectClients(brief) })
 	poll.Each(replicas, func(host string) {
 		// The primary lists a replica as online just before that has applied the backlog.
 		isPromotable := func() bool { return o.checkPromotable(brief, host, o.target.Host, seen.Offset) == nil }
@@ -194,6 +211,7 @@ func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
 			o.failures.Record(node.RedisAt(o.cluster, host).SetPriority(brief, config.Eligible), notEligibleYet, "replica", host)
 		}
 	})
+	group.Wait()
 	if !seen.StandbyEpoch.IsReadOnly() {
 		o.failures.Record(o.target.ChangeGuard(ctx, &seen, min(len(online), o.cluster.MinReplicas)), guardNotRestored)
 	}
@@ -215,12 +233,12 @@ func (o *hold) waitUntilSafe(ctx context.Context, replicas int) (topology.Redis,
 			obstacle = errNotElected
 		}
 		switch {
-		case obstacle == nil && isDue:
+		case obstacle == nil && isDue && !o.awaitsClients():
 			if online < replicas {
 				slog.Warn("handover: too few replicas have attached; the new primary accepts writes without them")
 			}
 			return seen, nil
-		case isOverdue:
+		case obstacle != nil && isOverdue:
 			return seen, obstacle
 		case !seen.IsSuspended() && seen.IsLocked:
 			// The promotion closes the connection of the lock for a moment, in which the target's agent may end the pause.

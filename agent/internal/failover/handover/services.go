@@ -15,17 +15,20 @@ const (
 	// Services, and only the first is in the first sync.
 	deletionSyncs = 2 * syncPeriod
 	// The target leaves the Service for reads when Sentinel's INFO of it has this age. The next INFO shows the promotion, and
-	// kube-proxy's next sync is as long after that: just enough for the labels to move.
-	leaveReadsAtMS = 250
+	// kube-proxy's next sync is as long after that. Clients wait longer anyway, for node.NodeTick.
+	leaveReadsAtMS = 400
 	// Its agent needs this long to connect to Kubernetes.
-	leaveReadsNoticeMS = 150
+	leaveReadsNoticeMS = 300
+
+	notAnnounced = "handover: the Services may move a second later"
 )
 
-// prepareServices has the target's agent start kube-proxy's rate limit, so that it ends when all Services are ready to move; see
-// package service. It does nothing without trust, and after the first attempt.
+// prepareServices announces the promotion to the target's agent; see package service. With trust, that agent starts kube-proxy's
+// rate limit at a chosen time, so that it ends when all Services are ready to move. Only the first attempt waits for that time.
 func (h *Handover) prepareServices(ctx context.Context, sentinel node.Sentinel, target string) {
 	redis := node.RedisAt(h.cluster, target)
 	if !redis.HasSubscriber(ctx, node.ServicesChannel) {
+		h.failures.Record(redis.AnnouncePromotion(ctx, node.PromotionChannel, 0), notAnnounced)
 		return
 	}
 	second := node.SecondServiceHost(h.cluster)
@@ -45,7 +48,7 @@ func (h *Handover) prepareServices(ctx context.Context, sentinel node.Sentinel, 
 		if delay < leaveReadsNoticeMS*time.Millisecond || h.isStopping && poll.Since(h.StoppingSince)+delay < deletionSyncs {
 			return false
 		}
-		h.failures.Record(redis.AnnouncePromotion(ctx, delay), "handover: the Services may move a second later")
+		h.failures.Record(redis.AnnouncePromotion(ctx, node.ServicesChannel, delay), notAnnounced)
 		return true
 	})
 }

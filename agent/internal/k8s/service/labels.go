@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/util/poll"
 )
@@ -96,22 +97,40 @@ func relabel(
 		if pods[name].Metadata.Labels[roleLabel] == primaryRole && changes[name][roleLabel] != primaryRole && name != down {
 			time.Sleep(spacing(time.Until(syncAt)))
 		}
-		fields := kube.Fields{}
-		for key, value := range changes[name] {
-			if value == "" {
-				fields[key] = nil
-				delete(pods[name].Metadata.Labels, key)
-			} else {
-				fields[key], pods[name].Metadata.Labels[key] = value, value
-			}
-		}
-		return api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": kube.Fields{"labels": fields}})
+		maps.Copy(pods[name].Metadata.Labels, changes[name])
+		maps.DeleteFunc(pods[name].Metadata.Labels, func(key, value string) bool { return key == roleLabel && value == "" })
+		return patchLabels(ctx, api, name, changes[name])
 	}
 	for _, isPrimary := range []bool{true, false} {
 		names := slices.DeleteFunc(slices.Collect(maps.Keys(changes)), func(name string) bool {
 			return (changes[name][roleLabel] == primaryRole) != isPrimary
 		})
 		err = cmp.Or(err, cmp.Or(poll.All(names, patch)...))
+	}
+	return err
+}
+
+func patchLabels(ctx context.Context, api *kube.Client, pod string, change labels) error {
+	fields := kube.Fields{}
+	for key, value := range change {
+		if fields[key] = value; value == "" {
+			fields[key] = nil
+		}
+	}
+	return api.Patch(ctx, "pods/"+pod, kube.Fields{"metadata": kube.Fields{"labels": fields}})
+}
+
+// takeRole labels this pod as the primary, and takes that role from a predecessor that is down. It does not list the pods, which
+// can take MicroK8s 3 s.
+func (k *controller) takeRole(ctx context.Context, api *kube.Client) error {
+	err := patchLabels(ctx, api, config.PodOf(k.cluster.Host), labels{roleLabel: primaryRole, noWebhookLabel: "true"})
+	// A repeated attempt could undo the role that the predecessor's own agent has set meanwhile.
+	if err != nil || k.downPrimary != k.report.RoutesTo || !k.failingSince.IsZero() {
+		return err
+	}
+	err = patchLabels(ctx, api, config.PodOf(k.downPrimary), labels{roleLabel: "", noWebhookLabel: "true"})
+	if kube.IsOutdated(err) {
+		return nil // The pod is gone.
 	}
 	return err
 }

@@ -2,20 +2,18 @@ package service
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
-	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )
 
-// Moving the role label takes two changes, and kube-proxy applies the second a second late. So in a handover the agents first
-// narrow the primary Service to the name of the new primary's pod, then move the label, and then restore the selector. Only the
+// Moving the role label takes two changes, and kube-proxy applies the second a second late. So the target of a handover
+// first narrows the primary Service to the name of its pod, then moves the label, and then any agent restores the selector. Only the
 // first step changes the endpoints. See docs/contribute/design/primary-service.md.
 
 // narrowedFor is the time for the EndpointSlice controller to see that the labels have moved. It watches pods and Services
@@ -25,51 +23,40 @@ const narrowedFor = time.Second
 // labelWait limits the wait for the labels, because a narrowed Service would lose its endpoint in a failover.
 const labelWait = 15 * time.Second
 
-// narrowInHandover routes the primary Service to a new primary in one change, if this is a handover and that is safe. Whatever
-// the outcome, the caller moves the labels next.
-func (k *controller) narrowInHandover(ctx context.Context, api *kube.Client, pods map[string]kube.Pod, primary string) {
-	c, former, pod := k.cluster, k.report.RoutesTo, config.PodOf(primary)
-	// A failover must not wait for a reply from the old primary.
-	if former == "" || former == primary || former == k.downPrimary || pods[pod].Metadata.Labels[roleLabel] != replicaRole {
-		return
-	}
-	// Unlike the pods, the Service is subject to Juju's admission webhook, which may take 10 s.
-	ctx, cancel := context.WithTimeout(ctx, c.Limits.ReplyTimeout/3)
-	defer cancel()
-	if err := narrow(ctx, api, c, pods, former, pod); err != nil {
-		slog.Info("primary Service: moving it by the labels alone", "reason", err)
-	}
-	k.requestRestore() // A request that has timed out may still have been applied.
-}
-
-func narrow(ctx context.Context, api *kube.Client, c *config.Cluster, pods map[string]kube.Pod, former, pod string) error {
-	if pods[pod].Metadata.Labels[kube.PodNameLabel] != pod {
+// prepareNarrowing notes the application's Service, if the promoted target may narrow it.
+func (k *controller) prepareNarrowing(ctx context.Context) error {
+	p, pod := &k.prepared, config.PodOf(k.cluster.Host)
+	if p.pods[pod].Metadata.Labels[kube.PodNameLabel] != pod {
 		return fmt.Errorf("the pod %s has no label with its name", pod)
 	}
-	if holders, err := node.RedisAt(c, former).LockHolders(ctx, config.WithdrawalName); err != nil {
-		return err
-	} else if holders == 0 {
-		return errors.New("no handover is in progress")
-	}
-	services, err := api.AllServices(ctx)
+	services, err := p.api.AllServices(ctx)
 	if err != nil {
 		return err
 	}
-	service, err := onlyPrimaryService(c.App, services, pods[config.PodOf(former)].Metadata.Labels)
-	if err != nil || service.Spec.Selector[kube.PodNameLabel] == pod {
-		return err
+	service, err := onlyPrimaryService(k.cluster.App, services, p.pods[config.PodOf(k.report.RoutesTo)].Metadata.Labels)
+	if err == nil {
+		p.narrowable = &service
 	}
-	err = api.Patch(ctx, "services/"+c.App, kube.Fields{
+	return err
+}
+
+// narrow routes the primary Service to this pod in one change. Whatever the outcome, the caller moves the labels next.
+func (k *controller) narrow(ctx context.Context, api *kube.Client, service *kube.Service) {
+	c, pod := k.cluster, config.PodOf(k.cluster.Host)
+	// Unlike the pods, the Service is subject to Juju's admission webhook, which may take 10 s.
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.ReplyTimeout/3)
+	defer cancel()
+	err := api.Patch(ctx, "services/"+c.App, kube.Fields{
 		// The version keeps a delayed request from narrowing the Service after another agent has restored it.
 		"metadata": kube.Fields{"resourceVersion": service.Metadata.ResourceVersion},
 		"spec":     kube.Fields{"selector": kube.Fields{roleLabel: nil, kube.PodNameLabel: pod}},
 	})
-	if kube.IsOutdated(err) {
-		return nil // Every agent tries, and another was first.
-	} else if err == nil {
+	if err != nil {
+		slog.Info(movesLate, "reason", err)
+	} else {
 		slog.Info("primary Service: it selects the new primary by name", "pod", pod)
 	}
-	return err
+	k.requestRestore() // A request that has timed out may still have been applied.
 }
 
 // onlyPrimaryService returns the application's Service, or an error if clients can reach the primary through anything that would

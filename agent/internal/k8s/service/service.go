@@ -64,7 +64,7 @@ type controller struct {
 	subscription subscription
 	unelected    unelected
 	prepared     preparation
-	leftReadsAt  time.Time // of the last leaveReads
+	announcedAt  time.Time // of the last prepare
 	replacedAt   time.Time // when this agent first found another primary than that of its report; zero if it has not
 }
 
@@ -95,12 +95,16 @@ func (k *controller) run(ctx context.Context) {
 	k.subscription.promotions = make(chan time.Time)
 	for ctx.Err() == nil {
 		k.cluster = k.cluster.Reload()
+		delay := k.step(ctx)
+		if k.prepared.awaitsPromotion() {
+			delay = min(delay, poll.Fast)
+		}
 		select {
 		case <-switches:
 		case k.stage = <-stageChanges:
 		case due := <-k.subscription.promotions:
-			k.leaveReads(ctx, due)
-		case <-time.After(k.step(ctx)):
+			k.prepare(ctx, due)
+		case <-time.After(delay):
 		}
 	}
 }
@@ -118,7 +122,8 @@ func (k *controller) step(ctx context.Context) time.Duration {
 	} else if own.Recorded == k.downPrimary {
 		k.downPrimary = ""
 	}
-	if isCurrent(own.Advertised) && !k.prepared.isAheadOfSync() && !k.mayBeUnelected() {
+	isHeld := k.isHeldTarget(ctx)
+	if isCurrent(own.Advertised) && !isHeld && !k.mayBeUnelected() {
 		return poll.Aligned(checkInterval)
 	}
 	primary, err := k.findPrimary(ctx)
@@ -128,16 +133,13 @@ func (k *controller) step(ctx context.Context) time.Duration {
 		primary, err = c.Host, nil
 	}
 	k.failures.Record(err, "primary Service: it stays as it is until the primary is known")
-	if err == nil && c.IsUnit(primary) && (!isCurrent(primary) || k.mayBeUnelected()) {
+	if err == nil && c.IsUnit(primary) && !isHeld && (!isCurrent(primary) || k.mayBeUnelected()) {
 		if delay, isWithheld := k.withhold(ctx, primary); isWithheld {
 			return delay
 		}
 	}
 	if err != nil || !c.IsUnit(primary) || isCurrent(primary) {
 		// The Sentinels are starting, or are in the middle of a failover.
-		if k.prepared.isAheadOfSync() {
-			return poll.Fast
-		}
 		return poll.Long
 	}
 	if k.yieldsToTarget(ctx, primary) {
@@ -157,7 +159,8 @@ func (k *controller) step(ctx context.Context) time.Duration {
 }
 
 // channels returns what a handover should know of the Services.
-func (k *controller) channels() (channels []string) {
+func (k *controller) channels() []string {
+	channels := []string{node.PromotionChannel}
 	if k.hasOwnSecond {
 		channels = append(channels, node.ServicesChannel)
 	}
@@ -213,17 +216,25 @@ func (k *controller) publish(report Report) {
 
 // reconcile updates the pod labels and Services to route to the primary.
 func (k *controller) reconcile(ctx context.Context, primary string) error {
-	c, prepared := k.cluster, k.takePreparation()
-	api, err := prepared.openAPI(c)
+	prepared, err := k.takePreparation()
 	if err != nil {
 		return err
 	}
+	c, api, pods := k.cluster, prepared.api, prepared.pods
 	defer api.CloseIdleConnections()
-	pods, err := prepared.listPods(ctx, api)
-	if err != nil {
-		return err
+	if primary == c.Host && prepared.narrowable != nil {
+		k.narrow(ctx, api, prepared.narrowable)
 	}
-	k.narrowInHandover(ctx, api, pods, primary)
+	if pods == nil {
+		if primary == c.Host && k.report.RoutesTo != "" && k.report.RoutesTo != primary {
+			if err := k.takeRole(ctx, api); err != nil {
+				return err
+			}
+		}
+		if pods, err = api.PodsByName(ctx); err != nil {
+			return err
+		}
+	}
 	changes := newLabels(pods, config.PodOf(primary), config.PodOf(c.Host), k.stage)
 	if err := relabel(ctx, api, pods, changes, prepared.syncAt, config.PodOf(k.downPrimary)); err != nil {
 		return err

@@ -16,25 +16,24 @@ import (
 type subscription struct {
 	channels []string
 	end      context.CancelFunc
-	// promotions gets the time at which this pod should leave the Service for reads, unless the controller is busy.
+	// promotions gets each announced promotion, as the time at which to leave the Service for reads, unless the controller is busy.
 	promotions chan time.Time
 }
 
-// set replaces the subscribed channels. It does not wait for Redis, and keeps no connection for an empty list.
+// set replaces the subscribed channels. It does not wait for Redis.
 func (s *subscription) set(ctx context.Context, c *config.Cluster, channels []string) {
 	if slices.Equal(channels, s.channels) {
 		return
 	} else if len(s.channels) > 0 {
 		s.end()
 	}
-	if s.channels = channels; len(channels) > 0 {
-		ctx, s.end = context.WithCancel(ctx)
-		go func() {
-			for ; ctx.Err() == nil; time.Sleep(poll.Aligned(checkInterval)) {
-				s.listen(ctx, c.Reload(), channels)
-			}
-		}()
-	}
+	s.channels = channels
+	ctx, s.end = context.WithCancel(ctx)
+	go func() {
+		for ; ctx.Err() == nil; time.Sleep(poll.Aligned(checkInterval)) {
+			s.listen(ctx, c.Reload(), channels)
+		}
+	}()
 }
 
 // listen returns when ctx is done or the connection ends, as at each change of role. The control loop logs an unreachable Redis.

@@ -1,14 +1,9 @@
 package service
 
 import (
-	"net/http"
-	"net/http/httptest"
-	"path"
-	"slices"
 	"testing"
 	"time"
 
-	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
 )
 
@@ -50,38 +45,6 @@ func TestSecondLabelAvoidsTheBeginningOfSync(t *testing.T) {
 	}
 	if ample, none := spacing(time.Second), spacing(time.Until(time.Time{})); ample < 50*ms || none != labelSpacing {
 		t.Errorf("%s with ample time, and %s without a prepared sync", ample, none)
-	}
-}
-
-func TestLabelsMoveWithoutOtherRequestAheadOfSync(t *testing.T) {
-	for left, want := range map[time.Duration][]string{
-		time.Hour:    {"PATCH db-1", "PATCH db-0"},
-		-time.Second: {"GET pods"},
-	} {
-		requests := make(chan string, 10)
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if requests <- r.Method + " " + path.Base(r.URL.Path); r.Method == "GET" {
-				w.WriteHeader(http.StatusServiceUnavailable)
-			}
-		}))
-		k := controller{cluster: &config.Cluster{App: "db", Host: "db-1.m"}, stage: Joined, report: Report{RoutesTo: "db-0.m"}}
-		k.prepared = preparation{
-			api: kube.New("db", server.URL+"/", "", http.Client{}), connectedAt: time.Now(), syncAt: time.Now().Add(left),
-			pods: podsWith(map[string]string{"db-0": "primary/joined", "db-1": "target/joined", "db-2": "replica/joined"}),
-		}
-		err := k.reconcile(t.Context(), "db-1.m")
-		server.Close()
-		close(requests)
-		var found []string
-		for each := range requests {
-			found = append(found, each)
-		}
-		if len(found) < len(want) || !slices.Equal(found[:len(want)], want) {
-			t.Errorf("with %s left: %v (%v)", left, found, err)
-		}
-		if k.prepared.isAheadOfSync() {
-			t.Error("the next reconcile would use the same list")
-		}
 	}
 }
 

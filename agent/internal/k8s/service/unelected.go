@@ -59,11 +59,11 @@ func (k *controller) withhold(ctx context.Context, primary string) (delay time.D
 
 // unroute takes the primary's role from every pod.
 func (k *controller) unroute(ctx context.Context) error {
-	prepared := k.takePreparation()
-	api, err := prepared.openAPI(k.cluster)
+	prepared, err := k.takePreparation()
 	if err != nil {
 		return err
 	}
+	api := prepared.api
 	defer api.CloseIdleConnections()
 	pods, err := api.PodsByName(ctx)
 	if err != nil {

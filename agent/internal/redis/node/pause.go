@@ -50,6 +50,12 @@ func (r Redis) SuspendOverFence(ctx context.Context) (fence int, err error) {
 	return guard, err
 }
 
+// IsSuspended reports whether Suspend is in effect. It returns false if the request fails.
+func (r Redis) IsSuspended(ctx context.Context) bool {
+	maxLag, err := r.Setting(ctx, config.MaxLagSetting)
+	return err == nil && maxLag == 0
+}
+
 // RestoreGuard undoes the fence of Suspend. It keeps one that a Sentinel or a read-only application has raised since.
 func (r Redis) RestoreGuard(ctx context.Context, guard int) error {
 	if guard >= config.StartGuard {

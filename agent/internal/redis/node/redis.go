@@ -10,6 +10,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
 )
 
 // Redis is a client for the Redis on one host.
@@ -300,7 +301,24 @@ func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", st
 
 // CloseAppClients disconnects application clients. Replicas, Sentinels and agents stay connected, because an agent would lose the
 // handover lock along with its connection.
+//
+// A new connection that has sent no command yet may belong to a pod agent, so it gets a moment to log in.
 func (r Redis) CloseAppClients(ctx context.Context) error {
+	var spared []int
+	err := r.closeAppClients(ctx, func(each topology.Client) bool {
+		if each.IsNew() {
+			spared = append(spared, each.ID)
+		}
+		return !each.IsNew()
+	})
+	if err != nil || len(spared) == 0 {
+		return err
+	}
+	poll.Sleep(poll.Fast)
+	return r.closeAppClients(ctx, func(each topology.Client) bool { return slices.Contains(spared, each.ID) })
+}
+
+func (r Redis) closeAppClients(ctx context.Context, isChosen func(topology.Client) bool) error {
 	var commands []Command
 	for _, kind := range []ClientType{NormalClients, Subscribers} {
 		clients, err := r.Clients(ctx, kind)
@@ -308,8 +326,7 @@ func (r Redis) CloseAppClients(ctx context.Context) error {
 			return err
 		}
 		for _, each := range clients {
-			// Keep new connections that have sent no command yet, because they may belong to a pod agent.
-			if !each.IsNew() && !slices.Contains(r.cluster.SystemUsers, each.User) {
+			if !slices.Contains(r.cluster.SystemUsers, each.User) && isChosen(each) {
 				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
 			}
 		}

@@ -12,8 +12,10 @@ import (
 // learn of each other through subscriptions on each unit's Redis, which end with their process. All use config.StoppingChannel as
 // their client name, so that no agent counts them as holders of the handover lock.
 const (
-	// ServicesChannel has a subscriber if APP-primary is the application's own. A message on it asks the pod's agent to leave the
-	// Service for reads, after that many milliseconds.
+	// PromotionChannel always has a subscriber. A message on it tells the pod's agent that a handover is about to promote its Redis.
+	PromotionChannel = "redis-k8s:promotion"
+	// ServicesChannel has a subscriber if APP-primary is the application's own. A message on it says the same, and asks the agent
+	// to leave the Service for reads after that many milliseconds.
 	ServicesChannel = "redis-k8s:services"
 	// StuckChannel has a subscriber while the pod's agent has tried in vain to route the Services to the primary.
 	StuckChannel = "redis-k8s:services-stuck"
@@ -34,9 +36,10 @@ func (r Redis) AnnouncePause(ctx context.Context) (end func(), err error) {
 	return r.Subscribe(ctx, PauseChannel, config.StoppingChannel)
 }
 
-// AnnouncePromotion sends the message of ServicesChannel. Only use it on a replica, where it does not enter the replication stream.
-func (r Redis) AnnouncePromotion(ctx context.Context, leaveReadsIn time.Duration) error {
-	return r.Do(ctx, Command{"PUBLISH", ServicesChannel, leaveReadsIn.Milliseconds()})
+// AnnouncePromotion sends the message of PromotionChannel or ServicesChannel. Only use it on a replica, where it does not enter the
+// replication stream.
+func (r Redis) AnnouncePromotion(ctx context.Context, channel string, leaveReadsIn time.Duration) error {
+	return r.Do(ctx, Command{"PUBLISH", channel, leaveReadsIn.Milliseconds()})
 }
 
 // SecondServiceHost returns the DNS name of the Service APP-primary.

@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	// Extra wait after a Service change is seen on this Kubernetes node, because kube-proxy on other nodes may be a little
-	// slower.
-	nodeSkew = 100 * time.Millisecond
+	// NodeSkew is how much slower than this Kubernetes node another may be to apply a change that both have begun.
+	NodeSkew = 100 * time.Millisecond
+	// NodeTick is how much later another node may begin: Cilium applies changes at each node's own tick.
+	NodeTick = 500 * time.Millisecond
 	// Time for a Service change to reach every Kubernetes node. kube-proxy delays a change by up to 1.2 s if it closely follows
 	// another change.
 	serviceSettleTime = 1300 * time.Millisecond
@@ -66,12 +67,14 @@ func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 			return false
 		}
 	}
-	poll.Sleep(nodeSkew - poll.Since(p.since))
 	return true
 }
+
+// RoutedFor returns how long all probes have reached the new primary. Call it only after a probe that has.
+func (p *ServiceProbe) RoutedFor() time.Duration { return poll.Since(p.since) }
 
 // HasSettled reports whether the Service has routed to the new primary for at least serviceSettleTime. By then, kube-proxy should
 // have applied the change on every Kubernetes node. Each call opens one test connection.
 func (p *ServiceProbe) HasSettled(ctx context.Context) bool {
-	return p.reachesSuccessor(ctx, 1) && poll.Since(p.since) >= serviceSettleTime
+	return p.reachesSuccessor(ctx, 1) && p.RoutedFor() >= serviceSettleTime
 }
