@@ -7,65 +7,116 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
+import re
 import subprocess
 import sys
-from collections.abc import Sequence
+import tempfile
+import zipfile
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 import yaml
 
-METADATA = Path(__file__).parents[1] / "metadata.yaml"
 LIBRARY = "charms.redis_k8s.v0.redis"
 LIBRARY_OWNER = "redis-k8s"
 """Charmhub accepts no new libraries, so no other charm can publish this one."""
+DUPLICATE = re.compile(r"Revision of the existing package is: (\d+)")
+"""How Charmhub refuses a file that it already has."""
+NO_DOCKER = {"DOCKER_HOST": "unix:///dev/null"}
+"""charmcraft prefers the local Docker's copy of an image, which has only one architecture."""
 
 
 class ReleaseError(Exception):
-    """A charmcraft command failed, or a resource is missing on Charmhub."""
+    """A file cannot be released, or a command has failed."""
+
+
+@dataclass(frozen=True)
+class Packed:
+    path: Path
+    name: str
+    architectures: frozenset[str]
+    resources: Mapping[str, str | None]
+    """The image of each resource; None for a file."""
+
+    @classmethod
+    def read(cls, path: Path) -> Packed:
+        try:
+            with zipfile.ZipFile(path) as archive:
+                metadata = yaml.safe_load(archive.read("metadata.yaml"))
+                bases = yaml.safe_load(archive.read("manifest.yaml"))["bases"]
+        except (OSError, KeyError, zipfile.BadZipFile) as e:
+            raise ReleaseError(f"{path} is not a packed charm: {e}") from e
+        architectures = frozenset(each for base in bases for each in base["architectures"])
+        images = {key: each.get("upstream-source") for key, each in metadata["resources"].items()}
+        return cls(path, metadata["name"], architectures, images)
 
 
 def release(charm: str, files: Sequence[Path], channel: str) -> None:
-    """Release each file with the image that metadata.yaml names, then the library if it may."""
-    metadata = yaml.safe_load(METADATA.read_text())
-    if not files:
-        raise ReleaseError(f"there is no {charm}_*.charm: run make pack CHARM_NAME={charm}")
-    # Charmhub learns the names of the resources from an uploaded charm.
-    revisions = [_upload("upload", str(file)) for file in files]
-    resources = []
-    for name, resource in metadata["resources"].items():
-        if resource["type"] == "oci-image":
-            image = f"--image=docker://{resource['upstream-source']}"
-            revision = _upload("upload-resource", charm, name, image)
-        else:
-            revision = _newest_revision(charm, name)
-        resources.append(f"--resource={name}:{revision}")
-    for revision in revisions:
-        _charmcraft("release", charm, f"--revision={revision}", f"--channel={channel}", *resources)
-        print(f"Released revision {revision} of {charm} to {channel}")
+    """Release each file with the image that it names. After a failure, this can be repeated."""
+    packed = [Packed.read(file) for file in files]
+    _check(charm, packed)
     if charm == LIBRARY_OWNER:
-        # publish-lib accepts an already published version unless its content differs.
-        print(_charmcraft("publish-lib", LIBRARY), end="")
+        # publish-lib comes first, since it checks LIBPATCH and the content before it uploads.
+        print(_run("charmcraft", "publish-lib", LIBRARY), end="")
+    # Charmhub learns the names of the resources from an uploaded charm.
+    revisions = [_upload("upload", str(each.path)) for each in packed]
+    resources = [
+        f"--resource={name}:{_resource_revision(charm, name, image)}"
+        for name, image in packed[0].resources.items()
+    ]
+    for revision in revisions:
+        arguments = (f"--revision={revision}", f"--channel={channel}", *resources)
+        _run("charmcraft", "release", charm, *arguments)
+        print(f"Released revision {revision} of {charm} to {channel}")
+
+
+def _check(charm: str, packed: Sequence[Packed]) -> None:
+    if not packed:
+        raise ReleaseError(f"there is no {charm}_*.charm: run make pack CHARM_NAME={charm}")
+    for each in packed:
+        if (each.name, each.resources) != (charm, packed[0].resources):
+            raise ReleaseError(f"{each.path} has another name or other resources: pack it again")
+    needed = {architecture for each in packed for architecture in each.architectures}
+    for image in filter(None, packed[0].resources.values()):
+        index = json.loads(_run("skopeo", "inspect", "--raw", f"docker://{image}"))
+        offered = {each["platform"]["architecture"] for each in index.get("manifests", ())}
+        if missing := needed - offered:
+            raise ReleaseError(f"{image} lists no image for {', '.join(sorted(missing))}")
+    # This fails without credentials, or if the name is not registered.
+    _run("charmcraft", "revisions", charm)
+
+
+def _resource_revision(charm: str, name: str, image: str | None) -> int:
+    if image:
+        return _upload("upload-resource", charm, name, f"--image=docker://{image}")
+    found = json.loads(_run("charmcraft", "resource-revisions", charm, name, "--format=json"))
+    if found:
+        return max(each["revision"] for each in found)
+    # A release needs a revision of each resource, also of a file that only operators supply.
+    with tempfile.NamedTemporaryFile("w") as placeholder:
+        print(f"Replace this {name} with juju attach-resource.", file=placeholder, flush=True)
+        return _upload("upload-resource", charm, name, f"--filepath={placeholder.name}")
 
 
 def _upload(*args: str) -> int:
-    return json.loads(_charmcraft(*args, "--format=json"))["revision"]
+    """Return the revision of a file or an image, which Charmhub may have already."""
+    try:
+        return json.loads(_run("charmcraft", *args, "--format=json"))["revision"]
+    except ReleaseError as e:
+        if duplicate := DUPLICATE.search(str(e)):
+            return int(duplicate[1])
+        raise
 
 
-def _newest_revision(charm: str, resource: str) -> int:
-    """Return a file resource's latest revision; a release needs one even as a placeholder."""
-    found = json.loads(_charmcraft("resource-revisions", charm, resource, "--format=json"))
-    if not found:
-        raise ReleaseError(
-            f"Charmhub has no {resource}; upload a placeholder once: "
-            f"charmcraft upload-resource {charm} {resource} --filepath FILE"
-        )
-    return max(each["revision"] for each in found)
-
-
-def _charmcraft(*args: str) -> str:
-    done = subprocess.run(["charmcraft", *args], stdout=subprocess.PIPE, text=True, check=False)
+def _run(*argv: str) -> str:
+    try:
+        done = subprocess.run(argv, stdout=subprocess.PIPE, text=True, env=os.environ | NO_DOCKER)
+    except FileNotFoundError as e:
+        raise ReleaseError(f"{argv[0]} is not installed") from e
     if done.returncode != 0:
-        raise ReleaseError(f"charmcraft {' '.join(args)} failed\n{done.stdout}".strip())
+        raise ReleaseError(f"{' '.join(argv)} failed\n{done.stdout}".strip())
     return done.stdout
 
 

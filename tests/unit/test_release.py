@@ -16,6 +16,7 @@ import yaml
 
 from lab.bases import PYTHONS
 from scripts.release import ReleaseError, release
+from tests.fakes.publishing import install_skopeo, packed_charm
 
 pytestmark = pytest.mark.hooks
 
@@ -24,41 +25,39 @@ JOBS = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())["jo
 RUNNERS = {"amd64": "ubuntu-24.04", "arm64": "ubuntu-24.04-arm"}
 CHARMCRAFT = """#!/bin/sh
 echo "$@" >>"$(dirname "$0")/calls"
+[ "$DOCKER_HOST" = unix:///dev/null ] && [ "$1" != "$FAILING" ] || exit 1
 case $1 in
-    upload) echo '{"revision": 50}'; exit "${UPLOAD_EXIT:-0}" ;;
+    upload) echo '{"revision": 50}' ;;
     upload-resource) echo '{"revision": 7}' ;;
-    resource-revisions) echo "$FILE_REVISIONS" ;;
+    resource-revisions) echo '[{"revision": 1}, {"revision": 2}]' ;;
 esac
 """
 
 
 @pytest.fixture
 def calls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Install the fake charmcraft, and return the file that logs its calls."""
+    """Install the fake charmcraft and skopeo, and return the file that logs the former's calls."""
     (tmp_path / "charmcraft").write_text(CHARMCRAFT)
     (tmp_path / "charmcraft").chmod(0o755)
+    install_skopeo(tmp_path)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-    monkeypatch.setenv("FILE_REVISIONS", '[{"revision": 1}, {"revision": 2}]')
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "calls").touch()
     return tmp_path / "calls"
 
 
 def test_charm_is_released_with_every_resource(calls: Path):
-    release("redis-k8s", [Path("a.charm")], "latest/edge")
-    assert calls.read_text().splitlines()[-2] == (
+    release("redis-k8s", [packed_charm(Path("a.charm"))], "latest/edge")
+    assert calls.read_text().splitlines()[-1] == (
         "release redis-k8s --revision=50 --channel=latest/edge --resource=redis-image:7 "
         "--resource=cert-file:2 --resource=key-file:2 --resource=ca-cert-file:2"
     )
 
 
-def test_library_is_published_after_charm(calls: Path):
-    release("redis-k8s", [Path("a.charm")], "latest/edge")
-    assert calls.read_text().splitlines()[-1] == "publish-lib charms.redis_k8s.v0.redis"
-
-
 def test_charm_of_another_name_is_released_without_library(calls: Path):
-    release("acme-redis", [Path("a.charm")], "latest/edge")
+    release("acme-redis", [packed_charm(Path("a.charm"), "acme-redis")], "latest/edge")
     assert calls.read_text().splitlines()[-1].startswith("release acme-redis --revision=50 ")
-    assert "redis-k8s" not in calls.read_text()
+    assert "publish-lib" not in calls.read_text()
 
 
 def test_make_release_uploads_only_the_files_of_its_name(calls: Path, tmp_path: Path):
@@ -71,8 +70,8 @@ def test_make_release_uploads_only_the_files_of_its_name(calls: Path, tmp_path: 
 
     for name in ("Makefile", "metadata.yaml"):
         (tmp_path / name).symlink_to(ROOT / name)
-    for name in ("redis-k8s_a", "acme-redis_a", "acme-redis-no-tls-files_a"):
-        (tmp_path / f"{name}.charm").touch()
+    for name in ("redis-k8s", "acme-redis", "acme-redis-no-tls-files"):
+        packed_charm(tmp_path / f"{name}_a.charm", name)
     assert make("acme-redis").returncode == make("").returncode == 0
     assert re.findall(r"upload (\S+)", calls.read_text()) == [
         "acme-redis_a.charm",
@@ -119,17 +118,26 @@ def test_wheels_that_runner_may_choose_fit_oldest_base(machine: str, packer: Mod
 
 
 @pytest.mark.parametrize(
-    ("variable", "value", "text"),
+    ("second", "failing", "text"),
     [
-        ("FILE_REVISIONS", "[]", "Charmhub has no cert-file; upload a placeholder"),
-        ("UPLOAD_EXIT", "1", "charmcraft upload a.charm --format=json failed"),
+        ({"name": "other"}, "", "b.charm has another name"),
+        ({"architecture": "s390x"}, "", "lists no image for s390x"),
+        ({}, "revisions", "charmcraft revisions redis-k8s failed"),
+        ({}, "publish-lib", "charmcraft publish-lib .* failed"),
     ],
 )
-def test_failure_prevents_release(
-    calls: Path, monkeypatch: pytest.MonkeyPatch, variable: str, value: str, text: str
+def test_nothing_is_uploaded_if_a_check_fails(
+    calls: Path, monkeypatch: pytest.MonkeyPatch, second: dict, failing: str, text: str
 ):
-    monkeypatch.setenv(variable, value)
+    monkeypatch.setenv("FAILING", failing)
+    files = [packed_charm(Path("a.charm")), packed_charm(Path("b.charm"), **second)]
     with pytest.raises(ReleaseError, match=text):
-        release("redis-k8s", [Path("a.charm")], "latest/edge")
+        release("redis-k8s", files, "latest/edge")
+    assert "upload" not in calls.read_text()
+
+
+def test_failed_upload_prevents_release(calls: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setenv("FAILING", "upload")
+    with pytest.raises(ReleaseError, match=r"charmcraft upload a\.charm --format=json failed"):
+        release("redis-k8s", [packed_charm(Path("a.charm"))], "latest/edge")
     assert "release " not in calls.read_text()
-    assert "publish-lib" not in calls.read_text()

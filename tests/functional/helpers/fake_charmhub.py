@@ -4,6 +4,7 @@
 """A fake of the Charmhub API endpoints that a release uses."""
 
 import base64
+import collections
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -19,12 +20,13 @@ RESOURCE = {
 
 
 class FakeCharmhub(HTTPServer):
-    """A server that numbers uploads from 1 and holds revision 1 of each file resource."""
+    """A server that numbers the uploads of a new charm, and refuses a file that it has."""
 
     def __init__(self, library: dict):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.library = library
-        self.uploads = 0
+        self.files: dict[str, list[bytes]] = collections.defaultdict(list)
+        self.upload, self.review, self.was_asked_as_docker = b"", {}, False
         self.releases: list[dict] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -46,16 +48,19 @@ class FakeCharmhub(HTTPServer):
                 account = {"display-name": "Test", "username": "test", "id": "1"}
                 return {"account": account, "packages": None, "channels": None, "permissions": []}
             case "POST", ["unscanned-upload"]:
+                self.upload = body.partition(b"\r\n\r\n")[2].rpartition(b"\r\n--")[0]
                 return {"successful": True, "upload_id": "1"}
-            case "POST", ["v1", "charm", "redis-k8s", *_, "revisions"]:
-                self.uploads += 1
+            case "POST", ["v1", "charm", *_, name, "revisions"]:
+                self.review = self._add(self.files[name])
                 return {"status-url": "/review"}
             case "GET", ["review"]:
-                return {
-                    "revisions": [{"status": "approved", "revision": self.uploads, "errors": []}]
-                }
-            case "GET", [*_, "resources", _, "revisions"]:
-                return {"revisions": [RESOURCE]}
+                return {"revisions": [self.review]}
+            case "GET", [*_, "resources", name, "revisions"]:
+                return {"revisions": [RESOURCE] if self.files[name] else []}
+            case "GET", [*_, "redis-k8s", "revisions"]:
+                return {"revisions": []}
+            case "GET", ["version"]:
+                self.was_asked_as_docker = True
             case "GET", [*_, "upload-credentials"]:
                 return {"image-name": "registry/image", "username": "u", "password": "p"}
             case "POST", [*_, "blob"]:
@@ -69,6 +74,14 @@ class FakeCharmhub(HTTPServer):
                 self.library |= json.loads(body)
                 return self.library
         return None
+
+    def _add(self, files: list[bytes]) -> dict:
+        if self.upload in files:
+            message = f"Revision of the existing package is: {files.index(self.upload) + 1}"
+            errors = [{"code": "review-error", "message": message}]
+            return {"status": "rejected", "revision": None, "errors": errors}
+        files.append(self.upload)
+        return {"status": "approved", "revision": len(files), "errors": []}
 
 
 class _Handler(BaseHTTPRequestHandler):
