@@ -180,6 +180,8 @@ STANDBY_EPOCH_SETTING = "cluster-link-sendbuf-limit"
 writable and read-only (see STANDBY_EPOCH_KEY). Redis ignores this setting outside cluster mode."""
 LACKS_VOLUME_SETTING = "cluster-replica-no-failover"
 """The Redis setting that the pod agent keeps at ``yes`` while the volume is full or failing."""
+ROUTINE_REWRITE_SETTING = "cluster-require-full-coverage"
+"""The Redis setting that the pod agent keeps at ``no`` while a replica rewrites a complete AOF."""
 READ_ONLY_QUORUM = 1000
 """Added to Sentinel's quorum while the application is read-only. The quorum then cannot be
 reached, which disables automatic failover."""

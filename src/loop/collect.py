@@ -277,6 +277,7 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
         "maxmemory",
         "port",
         c.LOGIN_SETTING,
+        c.ROUTINE_REWRITE_SETTING,
         *redis_config.wanted(state),
         *pending_restart.SETTINGS_READ,
     }

@@ -148,6 +148,7 @@ def default_settings() -> dict[str, str]:
         "maxclients": "10000",
         "cluster-link-sendbuf-limit": "0",
         "cluster-replica-no-failover": "no",
+        "cluster-require-full-coverage": "yes",
         "appendfsync": "no",
         "notify-keyspace-events": "",
         "client-output-buffer-limit": "normal 0 0 0 slave 9 8 60 pubsub 33554432 8388608 60",

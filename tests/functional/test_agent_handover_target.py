@@ -11,7 +11,12 @@ import time
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import hand_over, no_writes_lost, write_guard
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    hand_over,
+    no_writes_lost,
+    write_guard,
+)
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S, RealCluster, wait_until
 
@@ -83,3 +88,20 @@ def test_target_is_promoted_although_its_pause_blocks_sentinel(real_cluster: Rea
         assert hand_over(node, target.host) == 0, node.log("hand-over")
     assert "refuses writes" not in node.log("hand-over")
     assert real_cluster.primary == target.host
+
+
+@pytest.mark.extended
+def test_replica_of_two_units_takes_over_while_it_rewrites_a_complete_aof(
+    make_cluster: ClusterFactory,
+):
+    cluster = make_cluster(2).form()
+    node, target = cluster.nodes.values()
+    cluster.write(node.host, "before")
+    wait_until(lambda: "only in a handover" in target.log("redis"), "the replica has an AOF")
+    client = target.client()
+    client.config_set("rdb-key-save-delay", 60_000_000)
+    client.bgrewriteaof()
+    flag = {c.ROUTINE_REWRITE_SETTING: "no"}
+    wait_until(lambda: client.config_get(*flag) == flag, "the agent has seen the rewrite")
+    assert hand_over(node, target.host) == 0
+    assert cluster.named == {target.host} and target.client().info()["aof_rewrite_in_progress"]

@@ -120,6 +120,8 @@ const (
 	LacksVolumeSetting = "cluster-replica-no-failover"
 	// ShortOfRoomSetting is "yes" while the volume is so full that growth has stopped, or soon would.
 	ShortOfRoomSetting = "cluster-allow-reads-when-down"
+	// RoutineRewriteSetting is "no" while a replica rewrites an AOF that is complete. INFO shows the first rewrite the same way.
+	RoutineRewriteSetting = "cluster-require-full-coverage"
 )
 
 // Constants for replication between a source and a standby application.

@@ -92,6 +92,8 @@ func (r *redis) settings(names []any) (pairs []any) {
 			pairs = append(pairs, name, yesOrNo[r.lacksVolume])
 		case config.ShortOfRoomSetting:
 			pairs = append(pairs, name, yesOrNo[r.isShortOfRoom])
+		case config.RoutineRewriteSetting:
+			pairs = append(pairs, name, yesOrNo[!r.isRoutineRewrite])
 		case config.CompressionSetting:
 			pairs = append(pairs, name, "yes")
 		default:
@@ -116,6 +118,8 @@ func (r *redis) set(name string, value any) {
 		r.lacksVolume = value == "yes"
 	case config.ShortOfRoomSetting:
 		r.isShortOfRoom = value == "yes"
+	case config.RoutineRewriteSetting:
+		r.isRoutineRewrite = value == "no"
 	case config.StaleDataSetting:
 		r.servesStaleData = true
 	default:

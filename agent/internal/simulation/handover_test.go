@@ -100,7 +100,8 @@ func TestScriptsOfHandovers(t *testing.T) {
 			w.require(b.setAt(config.GuardSetting, 0) < 0, "the target always has a guard")
 		}},
 		{"a replica without a complete file stays ineligible", three, func(w *world, a, b, c *unit) {
-			c.redis.rewrittenAt = w.lasting(8 * second)
+			w.copyTime, c.redis.hasAOF = 8*second, false
+			w.until(func() bool { return c.redis.hasAOF })
 			a.handOver(a, b.host)
 			w.settle(30*second, 0)
 		}},

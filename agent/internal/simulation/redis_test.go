@@ -24,6 +24,7 @@ type redis struct {
 	hasClients, hasAOF, servesStaleData  bool
 	writtenAtMS                          int    // config.WrittenAtSetting
 	lacksVolume, isShortOfRoom           bool   // config.LacksVolumeSetting and ShortOfRoomSetting
+	isRoutineRewrite                     bool   // config.RoutineRewriteSetting
 	appended                             *write // the latest data in any file, including the temporary one of a rewrite
 	appendedAt                           instant
 	subscriptions                        []*subscription

@@ -30,6 +30,8 @@ func candidacySettings(c *config.Cluster, a control.Action) (lines []string) {
 	return lines
 }
 
+var yesOrNo = map[bool]string{true: "yes", false: "no"}
+
 // candidacy keeps these settings current.
 type candidacy struct {
 	request              query[struct{}]
@@ -59,13 +61,16 @@ func (p *Applier) PublishCandidacy(ctx context.Context, s *control.Snapshot) {
 			return struct{}{}
 		})
 	}
+	isRoutineRewrite := r.IsReplica() && p.Memory.HasCompleteAOF() && !r.HasCompleteAOF()
 	switch isDetached, lacks := r.IsReplica() && r.Link != topology.LinkUp, p.Memory.LacksVolume(); {
 	case !r.WrittenAt.IsZero() && (!isDetached || r.Stream.ReplID != k.replID):
 		set(config.WrittenAtSetting, func() any { return config.NotWritten })
 	case lacks != r.LacksVolume:
-		set(config.LacksVolumeSetting, func() any { return map[bool]string{true: "yes", false: "no"}[lacks] })
+		set(config.LacksVolumeSetting, func() any { return yesOrNo[lacks] })
 	case p.Memory.IsShortOfRoom() != r.IsShortOfRoom:
-		set(config.ShortOfRoomSetting, func() any { return map[bool]string{true: "no", false: "yes"}[r.IsShortOfRoom] })
+		set(config.ShortOfRoomSetting, func() any { return yesOrNo[!r.IsShortOfRoom] })
+	case isRoutineRewrite != r.IsRoutineRewrite:
+		set(config.RoutineRewriteSetting, func() any { return yesOrNo[!isRoutineRewrite] })
 	case isDetached && r.WrittenAt.IsZero() && !r.HasLostData() && r.AOFEnabled:
 		set(config.WrittenAtSetting, func() any { return max(p.Pod.LastWrite().UnixMilli(), config.NotWritten) })
 	}

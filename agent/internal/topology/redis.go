@@ -33,9 +33,10 @@ type Redis struct {
 	IsVersion8      bool // its agent expects an eligible replica with two units too
 	HasDiskError    bool // Redis answers writes and PING with MISCONF
 
-	WrittenAt     time.Time // config.WrittenAtSetting; zero if it is not set
-	LacksVolume   bool      // config.LacksVolumeSetting
-	IsShortOfRoom bool      // config.ShortOfRoomSetting
+	WrittenAt        time.Time // config.WrittenAtSetting; zero if it is not set
+	LacksVolume      bool      // config.LacksVolumeSetting
+	IsShortOfRoom    bool      // config.ShortOfRoomSetting
+	IsRoutineRewrite bool      // config.RoutineRewriteSetting
 
 	IsStopping       bool     // the pod is terminating
 	HasSuspendedAOF  bool     // the AOF was turned off behind a fence, so its files lack no acknowledged write
@@ -55,9 +56,10 @@ func (r *Redis) IsSuspended() bool { return r.Reply == Replied && r.MaxLag == 0 
 type Standing int
 
 const (
-	Elected  Standing = iota // or it needs no election, or its agent does not answer
-	Electing                 // it has just been promoted or started
-	Waiting                  // it could not prove that it has every write
+	Elected    Standing = iota // or it needs no election
+	Electing                   // it has just been promoted or started
+	Waiting                    // it could not prove that it has every write
+	Unanswered                 // its agent does not answer
 )
 
 // Survey is the state of the units' Redis servers and Sentinels.

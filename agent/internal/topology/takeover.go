@@ -23,10 +23,15 @@ const (
 	Stopping            Verdict = "stopping"
 )
 
+// HasDataOnVolume is IsPersisted for a replica, whose agent says whether a running rewrite is the first.
+func (r *Redis) HasDataOnVolume(c *config.Cluster) bool {
+	return r.IsPersisted(c) || r.AOFEnabled && r.IsRoutineRewrite
+}
+
 // MayBeHandedOverTo reports whether this replica has the data safely enough for a handover. With fewer than three units no write
 // guard counts a replica, so it has priority 0 until a handover makes it eligible.
 func (r *Redis) MayBeHandedOverTo(c *config.Cluster) bool {
-	return r.IsEligible() || len(c.Peers) < 3 && r.Link == LinkUp && r.IsPersisted(c) && !r.LacksVolume && !r.HasDiskError
+	return r.IsEligible() || !c.HasGuard() && r.Link == LinkUp && r.HasDataOnVolume(c) && !r.LacksVolume && !r.HasDiskError
 }
 
 // EvaluateTarget decides whether a replica can take over as primary. source is the host of the current primary.

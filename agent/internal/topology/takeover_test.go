@@ -17,12 +17,12 @@ func TestEvaluateTarget(t *testing.T) {
 			Name    string
 			Units   int // 3 if absent
 			Replica *struct {
-				Role, Primary string
-				LinkUp        bool `json:"link_up"`
-				Priority      int
-				Stopping      bool
-				Rewriting     bool
-				LacksVolume   bool `json:"lacks_volume"`
+				Role, Primary      string
+				LinkUp             bool `json:"link_up"`
+				Priority           int
+				Stopping           bool
+				Rewriting, Routine bool
+				LacksVolume        bool `json:"lacks_volume"`
 			}
 			Sentinels []struct {
 				Host, Primary string
@@ -45,7 +45,7 @@ func TestEvaluateTarget(t *testing.T) {
 	for _, test := range contract.Cases {
 		info := Redis{Host: contract.Host}
 		if r := test.Replica; r != nil {
-			info.IsStopping, info.LacksVolume = r.Stopping, r.LacksVolume
+			info.IsStopping, info.LacksVolume, info.IsRoutineRewrite = r.Stopping, r.LacksVolume, r.Routine
 			info.Info = Info{
 				AOFEnabled:   true,
 				AOFRewriting: r.Rewriting,
@@ -59,7 +59,8 @@ func TestEvaluateTarget(t *testing.T) {
 		for _, s := range test.Sentinels {
 			sentinels = append(sentinels, reports(s.Host, s.Primary, flags(s.Flags...), epoch(s.Epoch)))
 		}
-		cluster := &config.Cluster{Peers: make([]string, cmp.Or(test.Units, 3))}
+		units := cmp.Or(test.Units, 3)
+		cluster := &config.Cluster{Peers: make([]string, units), MinReplicas: (units - 1) / 2}
 		if found := EvaluateTarget(cluster, info, contract.Source, sentinels); found != test.Verdict {
 			t.Errorf("%s: %s, want %s", test.Name, found, test.Verdict)
 		}

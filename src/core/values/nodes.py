@@ -93,7 +93,8 @@ class RedisView(Value):
     @property
     def is_aof_complete(self) -> bool:
         """Whether the AOF contains the whole dataset."""
-        return self.aof_enabled and not self.is_rewriting_aof
+        is_routine = self.settings.get(c.ROUTINE_REWRITE_SETTING) == "no"
+        return self.aof_enabled and (is_routine or not self.is_rewriting_aof)
 
     @property
     def lacks_volume(self) -> bool:

@@ -29,7 +29,10 @@ def state_of(case: dict[str, Any]) -> ClusterState:
             priority=replica["priority"],
             is_stopping=replica["stopping"],
             is_rewriting_aof=replica.get("rewriting", False),
-            settings={c.LACKS_VOLUME_SETTING: "yes" if replica.get("lacks_volume") else "no"},
+            settings={
+                c.LACKS_VOLUME_SETTING: "yes" if replica.get("lacks_volume") else "no",
+                c.ROUTINE_REWRITE_SETTING: "no" if replica.get("routine") else "yes",
+            },
         )
     sentinels = {
         each["host"]: SentinelView(

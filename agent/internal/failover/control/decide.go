@@ -149,7 +149,10 @@ func (t *tick) ensureAOF() {
 }
 
 // isPersisted reports whether the AOF has all data, or persistence is off.
-func (t *tick) isPersisted() bool { return !t.Cluster.Persists() || t.Memory.aof.IsComplete }
+func (t *tick) isPersisted() bool { return !t.Cluster.Persists() || t.Memory.HasCompleteAOF() }
+
+// HasCompleteAOF reports whether the AOF had the whole dataset at the last decision, even if it was being rewritten.
+func (m Memory) HasCompleteAOF() bool { return m.aof.IsComplete }
 
 // peers returns the state of the other pods. If the snapshot lacks it, peers asks for it and returns nil.
 func (t *tick) peers() *topology.Survey {

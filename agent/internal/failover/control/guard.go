@@ -19,9 +19,10 @@ func (t *tick) adjustGuard() {
 		return
 	case r.Guard > c.MinReplicas:
 		// A guard that is not met may be all that stops a replaced primary.
-		peers := t.peers()
-		if peers != nil && !t.Quorum.IsClosed && r.Guard > t.lowestGuard(peers) && (r.GoodReplicas >= r.Guard || !mayBeSuperseded(c.Host, peers.Sentinels)) {
-			t.do(Action{Kind: SetGuard, Value: t.lowestGuard(peers)})
+		if peers := t.peers(); peers != nil && !t.Quorum.IsClosed {
+			if lowest := t.lowestGuard(peers); r.Guard > lowest && (r.GoodReplicas >= r.Guard || !mayBeSuperseded(c.Host, peers.Sentinels)) {
+				t.do(Action{Kind: SetGuard, Value: lowest})
+			}
 		}
 		t.again(waiting)
 		return

@@ -184,7 +184,7 @@ func TestPrimaryHandsOverBeforeGrowthStopsToAReplicaWithRoom(t *testing.T) {
 
 func TestPrimaryOfTwoUnitsHandsOverForRoomAlthoughItsReplicaIsNotEligible(t *testing.T) {
 	u := withData(t, a, 460, 790)
-	u.Cluster.Peers, u.others.Redis = []string{a, b}, u.others.Redis[:1]
+	u.Cluster.Peers, u.Cluster.MinReplicas, u.Redis.Guard, u.others.Redis = []string{a, b}, 0, 0, u.others.Redis[:1]
 	u.Sentinel = reports(a, a, withReplica(b, config.NotEligible))
 	u.Sentinel.DownAfterMS, u.others.Redis[0].Priority = 2000, config.NotEligible
 	if !u.decides(HandOver) {

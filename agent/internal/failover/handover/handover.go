@@ -560,15 +560,15 @@ func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primar
 
 // checkPromotable returns an error unless the replica on host has the writes of primary up to offset, also on its volume.
 func (h *Handover) checkPromotable(ctx context.Context, host, primary string, offset int) error {
-	info, err := node.RedisAt(h.cluster, host).Info(ctx, node.DefaultSections)
+	info, err := node.RedisAt(h.cluster, host).Observe(ctx)
 	switch {
 	case err != nil:
 		return err
 	case !info.IsInSyncWith(primary):
 		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
-	case !control.HasCaughtUp(&info, int64(offset), h.cluster.StandbyEpoch):
+	case !control.HasCaughtUp(&info.Info, int64(offset), h.cluster.StandbyEpoch):
 		return errors.New("it is still catching up")
-	case !info.IsPersisted(h.cluster):
+	case !info.HasDataOnVolume(h.cluster):
 		return errors.New("its append-only file lacks data")
 	}
 	return nil

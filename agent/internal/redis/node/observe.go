@@ -18,7 +18,7 @@ var redisQueries = []Command{
 		"CONFIG", "GET", config.GuardSetting, config.MaxLagSetting, config.PrioritySetting, config.PingSetting,
 		config.StandbyEpochSetting, config.StaleDataSetting, config.CompressionSetting, "loglevel", "save", "stop-writes-on-bgsave-error",
 		config.SocketLoadSetting, config.WrittenAtSetting, config.LacksVolumeSetting, config.ReplTimeoutSetting,
-		config.ShortOfRoomSetting,
+		config.ShortOfRoomSetting, config.RoutineRewriteSetting,
 	},
 	{"PUBSUB", "NUMSUB", config.StoppingChannel, config.HandoverChannel, config.FenceChannel, suspensionChannel},
 	{"CLIENT", "LIST", "TYPE", string(Subscribers)},
@@ -63,6 +63,7 @@ func (r Redis) Observe(ctx context.Context) (topology.Redis, error) {
 	found.HasSuspendedAOF = !found.AOFEnabled && hasSubscriber(replies[2], suspensionChannel)
 	found.LacksVolume = settings[config.LacksVolumeSetting] == "yes"
 	found.IsShortOfRoom = settings[config.ShortOfRoomSetting] == "yes"
+	found.IsRoutineRewrite = settings[config.RoutineRewriteSetting] == "no"
 	if ms, _ := strconv.ParseInt(settings[config.WrittenAtSetting], 10, 64); ms > config.NotWritten {
 		found.WrittenAt = time.UnixMilli(ms)
 	}
