@@ -509,8 +509,9 @@ CHOOSE_UNIT = (
     "again with unit set to your choice"
 )
 FORCED_NOT_SEEN = (
-    "{unit} has not become the primary within a minute. If it still does, that may lose {risk}"
+    "{unit} has not become the primary: {cause}. If it still does, that may lose {risk}"
 )
+WHY_FORCED_IS_LATE = "the failover has not ended within a minute"
 NO_SOURCE = "Set the replicate-from option first"
 NOT_CHECKED = "The source is still being checked: run the action again"
 NOT_FOLLOWING_NOW = "Cannot start replicating now: {reason}"
@@ -713,7 +714,7 @@ WHY_PREFIX_CHANGED = "a request has changed its key prefix (resource); its user 
 WHY_QUORUM_NEEDS_PERSISTENCE = "it needs persistence"
 WHY_QUORUM_NEEDS_UNITS = "it needs three units or more"
 WHY_QUORUM_READ_ONLY = "the application is read-only"
-WHY_STILL_GUARDED = "the primary keeps its write guard until the departing units have answered"
+WHY_QUORUM_AWAITS_DEPARTURE = "failover-quorum applies until the departing units are gone"
 WHY_QUORUM_STARTS = "it starts when all units answer each other on port {port}"
 WHY_QUORUM_AWAITS_REFRESH = "it starts after the refresh"
 WHY_NO_VOTE = "no answer from {units} on port {port}"

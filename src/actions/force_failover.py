@@ -50,7 +50,8 @@ def force_failover(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
     execute(hook, forced_failover.record_step(state), state)
     schedule_hook(hook, (messages.WHY_FAILING_OVER,), state)
     if not forced.is_promoted:
-        raise ActionError(messages.FORCED_NOT_SEEN.format(unit=unit, risk=risk))
+        cause = state.with_unit_names(forced.obstacle) or messages.WHY_FORCED_IS_LATE
+        raise ActionError(messages.FORCED_NOT_SEEN.format(unit=unit, cause=cause, risk=risk))
     return {"chosen": unit, "may-be-lost": risk}
 
 

@@ -459,6 +459,20 @@ def test_handover_can_see_that_service_is_stuck(server: Server):
 
 
 @pytest.mark.extended
+def test_primary_whose_agent_is_silent_gets_the_role_only_once_it_accepts_writes(server: Server):
+    server.node.set(failoverQuorum="1")
+    unelected = ("--masteruser", "none", "--min-replicas-to-write", "1")
+    server._spawn("redis-server", c.REDIS_CONF, *unelected, log="redis")
+    wait_for_port(ADDRESSES[HOSTS[0]], c.REDIS_PORT)
+    server.start()
+    wait_until(lambda: "routes to no pod" in server.node.log("service"), "the role is withheld")
+    assert server.roles[0] != "primary"
+    with login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"]) as client:
+        client.config_set("min-replicas-to-write", 0)
+    server.wait_for_route(0)
+
+
+@pytest.mark.extended
 def test_narrowed_selector_is_restored_while_no_primary_is_known(server: Server):
     server.objects.of_kind("services")[APP]["spec"]["selector"] = dict(NARROWED)
     server.start_agent()

@@ -34,12 +34,12 @@ func (u *unit) configFor(planned, leaving []string) *config.Cluster {
 // activate models decisions/cluster/failover_quorum.py.
 func (w *world) activate() (hasChanged bool) {
 	before, primary := w.activation, w.agreedPrimary()
-	isGuarded := len(w.leaving) > 0 && (primary == nil || !primary.redis.isPrimary() || primary.redis.guard > 0)
-	if isGuarded && primary != nil && primary.redis.isPrimary() && primary.agent.voter.IsWaiting() && primary.agent.status != nil {
+	isNeeded := len(w.leaving) > 0
+	if isNeeded && primary != nil && primary.redis.isPrimary() && primary.agent.voter.IsWaiting() && primary.agent.status != nil {
 		found := primary.agent.status
-		isGuarded = found.Successor != "" || len(config.Without(found.Silent, w.leaving...)) > 0
+		isNeeded = found.Successor != "" || len(config.Without(found.Silent, w.leaving...)) > 0
 	}
-	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 && !isGuarded {
+	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 && !isNeeded {
 		w.activation = ""
 	} else if w.activation == "" && len(w.planned) >= 3 {
 		w.activation = strconv.Itoa(w.newID())
@@ -120,7 +120,7 @@ func (w *world) runCharm() {
 	case slices.Contains(w.leaving, primary.host):
 		primary.handOver(primary)
 	default:
-		w.removeUnits()
+		w.removeUnits(primary)
 		w.repairSentinels(primary)
 	}
 }
@@ -235,13 +235,14 @@ func (w *world) lacksRoomToReplace(primary *unit) bool {
 	return !w.isVolatile && !primary.hasReturnedEmpty() && !slices.ContainsFunc(w.plannedUnits(), hasRoom)
 }
 
-// removeUnits models leaving_steps: a unit stays while a running failover has promoted it, or its own Sentinel runs one.
-func (w *world) removeUnits() {
+// removeUnits models leaving_steps: a unit stays while the primary waits for its election, a running failover has promoted it, or
+// its own Sentinel runs one.
+func (w *world) removeUnits(primary *unit) {
 	isNeeded := func(host string) bool {
 		u := w.at(host)
 		return u.redis.isPrimary() && w.failoverLeader() != nil || u.sentinel != nil && u.sentinel.stage != idle
 	}
-	if len(w.leaving) > 0 && !slices.ContainsFunc(w.leaving, isNeeded) {
+	if len(w.leaving) > 0 && !primary.agent.voter.IsWaiting() && !slices.ContainsFunc(w.leaving, isNeeded) {
 		w.plan(w.planned, nil)
 		for _, u := range w.units[len(w.planned):] {
 			u.stopPod()

@@ -194,6 +194,16 @@ func TestScriptsOfElections(t *testing.T) {
 			w.until(func() bool { return !a.isUp })
 			w.require(b.redis.acceptsWrites(), "the successor accepts writes")
 		}},
+		{"a departing unit has the writes, and a Sentinel with a new volume does not know it", withQuorum, func(w *world, a, b, c *unit) {
+			b.frozenUntil = b.lasting(21 * second)
+			w.runFor(1500 * ms)
+			w.scale(2)
+			w.runFor(3 * second)
+			a.replacePod(0)
+			a.volume, w.hasLostVolume = volume{}, true
+			w.settle(60*second, step)
+			w.require(w.hasSeen("quorum: a Sentinel was asked to promote another unit in place of this one"), "it is promoted")
+		}},
 		{"the primary is cut off as it starts the first generation", two, func(w *world, a, b, c *unit) {
 			w.addThirdUnit()
 			w.settle(30*second, 0)

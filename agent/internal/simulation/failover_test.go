@@ -86,6 +86,9 @@ func (s *sentinel) runFailover() {
 		}
 	case s.stage == promoting && s.servers[s.chosen.id].isConnected:
 		s.enter(awaitingPromotion)
+		if s.servers[s.chosen.id].isPrimary {
+			s.chosenBy.becomePrimary(s) // Its INFO confirms the promotion, even if the command never arrives.
+		}
 		s.sendPromotion(s.chosen.redis)
 	case s.since(s.stageAt) > failoverTimeout: // A step that can be taken is taken however late.
 		s.abort()

@@ -127,7 +127,7 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			c.killPod()
 			refuses := func() bool { return !a.redis.acceptsWrites() }
 			w.require(!w.runUntil(10*second, refuses), "the primary accepts writes before its last hook")
-			w.removeUnits()
+			w.removeUnits(w.lastWriter)
 			w.require(!w.runUntil(30*second, refuses), "and after it")
 			w.settle(60*second, 0)
 		}},

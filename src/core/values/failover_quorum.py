@@ -62,6 +62,8 @@ class ForcedFailover(AgentReport):
     candidates: tuple[Candidate, ...] = ()
     chosen: str = ""
     """In place of a primary that is down, the permitted host with the newest data."""
+    obstacle: str = ""
+    """Why no Sentinel has accepted the failover."""
 
 
 class UnsafeFailover(Record):

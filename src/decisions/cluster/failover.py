@@ -445,11 +445,16 @@ def is_needed(state: ClusterState) -> bool:
     """Whether this unit is departing and may have data that no remaining unit has.
 
     A primary is needed until another unit is confirmed as primary, even if the local Redis is
-    down. A replica is needed only in its pod's last hook, while no remaining unit is the primary.
+    down. A replica is needed only in its pod's last hook, while no remaining unit is the elected
+    primary.
     """
-    if not (state.is_leaving and state.planned) or has_shut_down(state) or _is_replaced(state):
+    if not (state.is_leaving and state.planned) or has_shut_down(state):
         return False
-    if state.stalled_departure_s > _departure_timeout_s(state):
+    if state.stalled_departure_s > DEPARTURE_TIMEOUT_S:
+        return False
+    if state.stopping and failover_quorum.is_failover_waiting(state):
+        return True  # The election may need this unit's vote, or its writes.
+    if _is_replaced(state):
         return False
     redis = state.own_redis
     leaves_no_primary = state.stopping and not any(is_primary(state, h) for h in state.planned)
@@ -468,15 +473,6 @@ def is_needed(state: ClusterState) -> bool:
     # ``followed`` answered the charm with an error, it is at least running and has the data, so
     # this unit can leave. The exception is LOADING: that server may turn out to be a replica.
     return followed not in state.redis_refusals or state.is_loading(followed)
-
-
-def _departure_timeout_s(state: ClusterState) -> float:
-    """Return how long a departing unit delays its removal while no unit can take over."""
-    if state.own_redis is None and any(h in state.redis for h in state.planned):
-        # The local Redis is down. The remaining units wait only this long for it before they
-        # choose another primary.
-        return REVIVE_AFTER_MS / 1000
-    return DEPARTURE_TIMEOUT_S
 
 
 def may_yet_hand_over(state: ClusterState) -> bool:

@@ -41,7 +41,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     may_be_on = (view.recorded.is_on or _may_start(state)) and not view.unreachable
     is_on = view.is_wanted and may_be_on and _obstacle(state) is None
     if view.is_wanted and view.recorded.is_on and _scale_down_needs_election(state):
-        yield Requeue(messages.WHY_STILL_GUARDED)
+        yield Requeue(messages.WHY_QUORUM_AWAITS_DEPARTURE)
     elif is_on != view.recorded.is_on:
         record = Activation(view.recorded.number + is_on, is_on, int(state.now_s) * is_on)
         yield SetAppData(c.QUORUM_KEY, record.encode())
@@ -53,23 +53,21 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _scale_down_needs_election(state: ClusterState) -> bool:
-    """Whether too few units will remain, but Sentinel could still promote one that is behind.
+    """Whether too few units will remain, but a departing one may still have writes that they lack.
 
-    The primary keeps its write guard for as long as that is possible. If it waits although all
-    remaining units have voted, it would never win: they have lost their volumes.
+    A primary that waits although all remaining units have voted would never win: they have lost
+    their volumes.
     """
-    if len(state.planned) >= MIN_UNITS or not state.leaving or state.is_leaving:
+    if len(state.planned) >= MIN_UNITS or not state.leaving:
         return False
-    if (report := _waiting(state)) is not None:
-        return bool(report.successor) or not set(report.silent).isdisjoint(state.planned)
-    primary = state.redis.get(primary_of(state) or "")
-    return primary is None or primary.write_guard > 0
+    report = _waiting(state)
+    return not report or bool(report.successor) or not set(report.silent).isdisjoint(state.planned)
 
 
 def _may_start(state: ClusterState) -> bool:
     """Whether the first election could take place. Until it has, a restarted primary needs votes.
 
-    The units of the previous charm would not vote, since that has another default.
+    Units that a refresh has not reached yet may have another default, and would not vote.
     """
     all_answer = primary_of(state) is not None and all(h in state.redis for h in state.planned)
     return not _is_refreshing(state) and (all_answer or not state.initialised)

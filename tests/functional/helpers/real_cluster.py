@@ -212,8 +212,8 @@ class Node:
         path = self.host_path(c.CLUSTER_JSON)
         cluster = json.loads(path.read_text())
         for name, value in values.items():
-            # Booleans that are false are omitted from the file.
-            if name in cluster or isinstance(value, bool):
+            # False and empty values are omitted from the file.
+            if name in cluster or isinstance(value, bool) or name == "failoverQuorum":
                 cluster[name] = value
             else:
                 assert name in _TIME_LIMITS or name in ("largeBytes", "revision"), name

@@ -82,6 +82,11 @@ def test_newest_replica_replaces_primary_that_is_down(juju: Juju, monkeypatch: p
     assert f"{APP}/0, {APP}/2 may have" in results["may-be-lost"]
     assert calls == [(host(0), [host(1)])]
 
+    refused = ForcedFailover(False, chosen=host(1), obstacle="a failover is under way")
+    monkeypatch.setattr(PodAgent, "force_promotion", lambda *_, **__: refused)
+    with pytest.raises(testing.ActionFailed, match="not become the primary: a failover is under"):
+        juju.action(1, "force-failover", confirm=True)
+
 
 def test_status_warns_after_forced_failover(juju: Juju, promoted: list[str], monkeypatch):
     juju.action(1, "force-failover", unit=f"{APP}/1", confirm=True)

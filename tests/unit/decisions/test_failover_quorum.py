@@ -187,16 +187,15 @@ def test_recommended_wait_argument_counts_joining_units():
 
 def test_departing_leader_only_turns_quorum_off_for_too_few_units():
     departing = replace(state(), planned=(H1, H2), leaving=frozenset({H0}))
-    assert recorded(departing) == Activation(1, False)
+    assert [type(step) for step in failover_quorum.leader_steps(departing)] == [Requeue]
+    hopeless = replace(departing.failover_quorum, report=QuorumReport(H0, is_waiting=True))
+    assert recorded(replace(departing, failover_quorum=hopeless)) == Activation(1, False)
     assert list(failover_quorum.leader_steps(replace(departing, planned=()))) == []
 
 
-def test_scale_down_to_two_units_keeps_election_while_primary_has_write_guard():
+def test_scale_down_to_two_units_keeps_election_until_departing_units_are_gone():
     shrinking = replace(state(), planned=(H0, H1), leaving=frozenset({H2}))
     assert [type(step) for step in failover_quorum.leader_steps(shrinking)] == [Requeue]
-    settings = {**shrinking.redis[H0].settings, "min-replicas-to-write": "0"}
-    unguarded = with_redis(shrinking, h0=replace(shrinking.redis[H0], settings=settings))
-    assert recorded(unguarded) == Activation(1, False)
     assert recorded(replace(shrinking, leaving=frozenset())) == Activation(1, False)
 
 

@@ -305,11 +305,20 @@ def test_shutdown_proceeds_after_timeout():
     assert ShutDown() not in acting_steps(
         replace(state, stalled_departure_s=DEPARTURE_TIMEOUT_S - 1)
     )
-    # If the local Redis is down, shutdown waits 60 s for it. That is how long the other units wait
-    # for a lost primary.
+    # A Redis that is down may yet start, with writes that only its volume has.
     down = stopping_primary(2, h0=None, h1=OUT_OF_SYNC)
-    assert ShutDown() in acting_steps(replace(down, stalled_departure_s=61))
-    assert ShutDown() not in acting_steps(replace(down, stalled_departure_s=59))
+    assert ShutDown() not in acting_steps(replace(down, stalled_departure_s=DEPARTURE_TIMEOUT_S))
+
+
+def test_departing_replica_stays_while_primary_waits_for_its_election():
+    state = replace(leaving(at_rest(5, host=H4, is_leader=False), H3, H4), trigger=Stop())
+    assert ShutDown() in acting_steps(state)
+    report = QuorumReport(H0, is_waiting=True, successor=H4)
+    waiting = replace(state, failover_quorum=QuorumView(True, Activation(1, True), report))
+    assert ShutDown() not in acting_steps(waiting)
+    assert ShutDown() in acting_steps(
+        replace(waiting, stalled_departure_s=DEPARTURE_TIMEOUT_S + 1)
+    )
 
 
 def test_pod_restart_does_not_shut_down_unit():

@@ -17,7 +17,8 @@ const forceStepLimit = 30 * time.Second
 // Forced is the result of Force.
 type Forced struct {
 	quorum.ForceResult
-	Chosen string `json:"chosen"`
+	Chosen   string `json:"chosen"`
+	Obstacle string `json:"obstacle,omitempty"` // why no Sentinel has accepted the failover; one may still promote the unit
 }
 
 // Force chooses the best permitted unit in place of a primary that is down. If isConfirmed is true, it promotes that unit at the
@@ -33,7 +34,7 @@ func Force(ctx context.Context, c *config.Cluster, r Request, isConfirmed bool) 
 	}
 	best := found.peers.RedisAt(found.ranking[0].Host)
 	ballot := quorum.Poll(ctx, c)
-	forced := Forced{ballot.Compare(best.Host), best.Host}
+	forced := Forced{ForceResult: ballot.Compare(best.Host), Chosen: best.Host}
 	if !isConfirmed {
 		return forced, nil
 	}
@@ -64,7 +65,7 @@ func Force(ctx context.Context, c *config.Cluster, r Request, isConfirmed bool) 
 		return node.SentinelAt(c, sentinel).FailOver(ctx)
 	})
 	if err != nil {
-		slog.Warn("promotion: no Sentinel has accepted the failover", "error", err)
+		forced.Obstacle = err.Error()
 		return forced, nil
 	}
 	forced.IsPromoted = poll.Until(forceStepLimit, poll.Short, func() bool {

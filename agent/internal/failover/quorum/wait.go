@@ -95,16 +95,14 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 		// election before the other units replicate from it.
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
-	executor := node.SentinelAt(c, control.Executors(c.Host, c.Peers, sentinels)[0])
-	// Wait until Sentinel has refreshed the successor's INFO.
+	// Wait until a Sentinel has refreshed the successor's INFO. One with a new volume may not know a departing successor at all.
 	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
-		state, err := executor.State(ctx)
-		if err != nil {
-			return err
-		} else if !state.IsSteady(c.Host) || !topology.PromotesOnly(c, state, successor) {
-			return fmt.Errorf("the %s does not report %s as the only eligible replica", executor, config.ShortName(successor))
+		for _, each := range node.QuerySentinels(ctx, c, control.Executors(c.Host, c.Peers, sentinels)) {
+			if each.IsSteady(c.Host) && topology.PromotesOnly(c, each, successor) {
+				return node.SentinelAt(c, each.Host).FailOver(ctx)
+			}
 		}
-		return executor.FailOver(ctx)
+		return fmt.Errorf("no Sentinel reports %s as the only eligible replica", config.ShortName(successor))
 	})
 	if err != nil {
 		return err
@@ -138,11 +136,7 @@ func Show(ctx context.Context, c *config.Cluster, primary string) (report Report
 
 // AcceptsReplicas reports whether a primary accepts replicas, or soon will. It returns false if the request fails.
 func AcceptsReplicas(ctx context.Context, c *config.Cluster, primary string) bool {
-	if c.FailoverQuorum == "" || usesReplicationUser(ctx, node.RedisAt(c, primary)) {
-		return true
-	}
-	response, err := call(ctx, c, primary, verbVote, request{})
-	return err == nil && response.IsOpen
+	return StandingOf(ctx, c, primary) == topology.Elected
 }
 
 // StandingOf asks the agent of a primary.
@@ -151,7 +145,9 @@ func StandingOf(ctx context.Context, c *config.Cluster, primary string) topology
 		return topology.Elected
 	}
 	switch response, err := call(ctx, c, primary, verbVote, request{}); {
-	case err != nil, response.IsOpen:
+	case err != nil:
+		return topology.Unanswered
+	case response.IsOpen:
 		return topology.Elected
 	case response.Status != nil && response.Status.IsWaiting:
 		return topology.Waiting

@@ -7,6 +7,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/pod/status"
+	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/poll"
 )
@@ -33,6 +34,13 @@ func (k *controller) mayBeUnelected() bool {
 func (k *controller) withhold(ctx context.Context, primary string) (delay time.Duration, isWithheld bool) {
 	c, u := k.cluster, &k.unelected
 	standing := k.standingOf(ctx, c, primary)
+	if standing == topology.Unanswered {
+		// Only an elected primary accepts writes, and one that is down answers no read.
+		standing = topology.Elected
+		if r, _ := node.RedisAt(c, primary).Observe(ctx); r.IsPrimary() && !r.AcceptsWrites(r.Guard) {
+			standing = topology.Electing
+		}
+	}
 	if standing == topology.Elected || standing == topology.Electing && primary == k.report.RoutesTo && !u.isUnrouted {
 		if u.isUnrouted {
 			k.reconciledAt = time.Time{}
