@@ -131,6 +131,16 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			w.require(!w.runUntil(30*second, refuses), "and after it")
 			w.settle(60*second, 0)
 		}},
+		{"a fenced primary waits for the departing unit that may have replaced it", two, func(w *world, a, b, c *unit) {
+			a.volume.fullUntil = a.lasting(4 * second)
+			a.redis.log()
+			w.until(func() bool { return b.redis.isPrimary() })
+			b.isolate(20 * second)
+			w.runFor(3 * second)
+			w.scale(1)
+			w.require(!w.runUntil(15*second, func() bool { return a.redis.acceptsWrites() }), "it stays fenced")
+			w.settle(60*second, anyLoss)
+		}},
 		{"a lost primary is replaced once it has joined", two, func(w *world, a, b, c *unit) {
 			w.addThirdUnit()
 			w.settle(30*second, 0)

@@ -189,6 +189,8 @@ func (t *tick) checkSentinels(peers *topology.Survey) Reasons {
 		return FailingOver
 	case t.lacksSentinel(peers) && t.showsFailover(peers):
 		return FailingOver
+	case t.Redis.Guard == config.FailoverGuard && !t.Cluster.HasGuard() && t.lacksDepartingUnit(peers):
+		return FailingOver // It may be the successor, and the remaining Sentinels are a majority without it.
 	case slices.ContainsFunc(peers.Redis, t.isSuccessor):
 		return FailingOver // Sentinel has forgotten that promotion, but may repeat it, and the successor can win an election.
 	}

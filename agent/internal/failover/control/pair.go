@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/topology"
 )
 
@@ -66,12 +67,20 @@ func (t *tick) keepsGuard() bool {
 func (t *tick) lowestGuard(peers *topology.Survey) int {
 	mayBePromoted := func(host string) bool {
 		other := peers.RedisAt(host)
-		hasAnswered := other.Reply == topology.Replied || other.Reply == topology.Refused
 		isStalled := peers.SentinelAt(host).Host == host // Otherwise a remaining unit withdraws by itself, if it runs.
-		return other.IsPrimary() || other.IsEligible() || !hasAnswered && (isStalled || slices.Contains(t.Cluster.Leaving, host))
+		return other.IsPrimary() || other.IsEligible() || isSilent(other) && isStalled
 	}
-	if t.keepsGuard() && slices.ContainsFunc(t.otherUnits(), mayBePromoted) {
+	if t.keepsGuard() && (t.lacksDepartingUnit(peers) || slices.ContainsFunc(t.otherUnits(), mayBePromoted)) {
 		return 1
 	}
 	return t.Cluster.MinReplicas
+}
+
+// lacksDepartingUnit reports whether a unit that is being removed may run on across a partition.
+func (t *tick) lacksDepartingUnit(peers *topology.Survey) bool {
+	return slices.ContainsFunc(config.Without(t.Cluster.Leaving, t.Cluster.Host), func(host string) bool { return isSilent(peers.RedisAt(host)) })
+}
+
+func isSilent(r *topology.Redis) bool {
+	return r.Reply != topology.Replied && r.Reply != topology.Refused
 }
