@@ -15,7 +15,7 @@ options:
       writes only once a majority shows that it has every write that a majority had (WAIT 1 with
       three units, WAIT 2 with five). With any number, a replica that was not in sync is not promoted
       while the primary's volume may return. The status names the unit that it waits for, and the
-      force-failover action goes on without it. With false, Sentinel promotes the best replica that
+      force-failover action proceeds without it. With false, Sentinel promotes the best replica that
       it reaches, and after a minute the charm promotes any. No effect with persistence=none.
   memory:
     type: string

@@ -28,7 +28,7 @@ USER, PLAIN, PASSWORD = "relation-1-v0", "plain", "a-long-password"
 ARGUMENTS = ("shop:a", "forum:a", "1")
 """A key or channel within the prefix, one outside it, and a valid count of keys."""
 
-# What docs/reference/relations.md says that the charm adds and withholds.
+# The commands that the charm adds and withholds, according to docs/reference/relations.md.
 TO_CONNECT = set(
     """auth hello quit reset ping echo select readonly readwrite info role command client|id
     client|info client|getname client|setname client|setinfo client|capa""".split()

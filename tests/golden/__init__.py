@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What each released version has stored, and the source of the latest."""
+"""The stored state of each released version, and the source of the latest."""
 
 import tarfile
 from pathlib import Path

@@ -54,7 +54,7 @@ _CONNECTION_COMMANDS = (
     *("+readwrite", "+info", "+role", "+command", "+client|id", "+client|info"),
     *("+client|getname", "+client|setname", "+client|setinfo", "+client|capa"),
 )
-"""What client libraries send to set up and check a connection. None of it shows keys."""
+"""The commands with which client libraries set up and check a connection. None shows keys."""
 _HARMLESS = {
     "info": "@all @slow @dangerous",
     "role": "@all @admin @fast @dangerous",
