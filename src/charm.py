@@ -57,8 +57,8 @@ class RedisK8sCharm(ops.CharmBase):
             self._tracing = ops.tracing.Tracing(
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
-        if self._hook.context.action_name:
-            self._observe_actions()
+        if action := self._hook.context.action_name:
+            self._observe_actions(action)
 
         on = self.on
         framework.observe(on[c.PEER_RELATION].relation_changed, self._on_peers_changed)
@@ -100,7 +100,7 @@ class RedisK8sCharm(ops.CharmBase):
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
         framework.observe(on.collect_app_status, self._on_collect_app_status)
 
-    def _observe_actions(self) -> None:
+    def _observe_actions(self, action: str) -> None:
         # Imported lazily: hooks need none of the action handlers.
         from actions.backup_actions import BackupActions
         from actions.cluster_actions import Actions
@@ -110,7 +110,7 @@ class RedisK8sCharm(ops.CharmBase):
 
         groups = Actions, BackupActions, RefreshActions, StandbyActions, StandbyCredentialsActions
         self._actions = [group(self, self._hook) for group in groups]
-        self.framework.observe(self.on[self._hook.context.action_name].action, self._after_action)
+        self.framework.observe(self.on[action].action, self._after_action)
 
     def _after_action(self, _: ops.ActionEvent) -> None:
         """Continue a scale-down, since Juju runs all queued actions before relation-departed."""

@@ -101,6 +101,7 @@ def test_only_leader_handles_requests_of_clients(packed: Path, name: str):
 
 
 def test_every_unit_publishes_its_address_to_a_new_redis_client(packed: Path):
+    """The client sees a unit after this hook, and old libraries expect an address in each."""
     assert dispatch(packed, f"hooks/{c.CLIENT_RELATION}-relation-created", LEADER="False") == PATH
 
 
