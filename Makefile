@@ -229,7 +229,7 @@ soak-versions: $(setup_done) ## Each upgrade of Redis and its rollback ten times
 bench: $(setup_done) ## Deployment, scaling and failover (CHARM, IMAGE, BESIDE, ARGS)
 	@$(PYTHON_M) trials.bench.hook_cost $(if $(CHARM),--charm $(CHARM)) $(IMAGE_FLAG) $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
-bench-changes: $(setup_done) ## Hooks and restarts of each routine change (BESIDE, ARGS)
+bench-changes: $(setup_done) ## The cost of each action and routine change, also with large inputs (BESIDE, ARGS)
 	@$(PYTHON_M) trials.bench.changes $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
 bench-handover: $(setup_done) ## Pause, retries and stale reads in 50 switchovers with each proxy (ARGS)

@@ -4,11 +4,10 @@
 """A stub client charm with many relation endpoints."""
 
 from collections.abc import Iterable
-from pathlib import Path
 
-from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 
-STUB_CLIENT = Path(__file__).parents[1] / "stub-client-charm"
+STUB_CLIENT = ROOT / "trials/stub-client-charm"
 REDIS_ENDPOINTS = [f"redis-{number}" for number in range(1, 11)]
 VALKEY_ENDPOINTS = [f"valkey-{number}" for number in range(1, 11)]
 CLIENTS = (("redis", "redis-1"), ("valkey-client", "valkey-1"))
