@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from threading import Event
 
 import pytest
 
@@ -63,6 +65,29 @@ def test_scaling_from_5_to_1_to_0_and_back_without_departed_events(make_cluster:
     cluster.switch_to(f"{APP}/3")
     scale_down(cluster, 1)
     scale_to_zero_and_back(cluster, 3)
+
+
+def test_scale_down_does_not_wait_for_queued_actions_of_the_leader(make_cluster: Make):
+    cluster, is_done = make_cluster(4), Event()
+    leader = f"{APP}/0"
+    cluster.model.elect(leader)
+    cluster.model.wait_idle()
+
+    def keep_busy() -> None:
+        while not is_done.is_set():
+            cluster.run("status", unit=leader)
+
+    with ThreadPoolExecutor() as pool:
+        operators = [pool.submit(keep_busy) for _ in range(3)]
+        try:
+            (removed,) = cluster.model.remove_unit(APP)
+            cluster.until(lambda: [removed] * (removed in cluster.units()))
+            state = cluster.ask(leader, "sentinel", f"SENTINEL MASTER {APP}")
+            assert state[state.index("quorum") + 1] == "2"
+            cluster.until(lambda: cluster.problems(3))
+        finally:
+            is_done.set()
+    assert [each.result() for each in operators] == [None] * 3
 
 
 @pytest.mark.parametrize("killed", [False, True])
