@@ -49,7 +49,7 @@ type loop struct {
 	election     query[control.Quorum]
 	source       query[struct{}]
 	space        query[control.Space]
-	dump         query[int64]
+	dump         query[int64] // its size, or -1 if it has failed
 	lastSentinel topology.Sentinel
 	lastSpace    control.Space
 

@@ -83,12 +83,14 @@ func (l *loop) observeVolume() control.Volume {
 	if space, isReady := l.space.await(localWait, l.replied, l.measureSpace); isReady {
 		l.lastSpace = space
 	}
+	measured := l.dump.take()
 	return control.Volume{
-		MayStartEmpty: files.Exists(config.EmptyPrimaryPermit),
-		StandbyEpoch:  l.storedEpoch,
-		ErrorAt:       *l.writeErrorAt.Load(),
-		MeasuredBytes: l.dump.take(),
-		Space:         l.lastSpace,
+		MayStartEmpty:        files.Exists(config.EmptyPrimaryPermit),
+		StandbyEpoch:         l.storedEpoch,
+		ErrorAt:              *l.writeErrorAt.Load(),
+		MeasuredBytes:        max(0, measured),
+		HasFailedMeasurement: measured < 0,
+		Space:                l.lastSpace,
 	}
 }
 

@@ -109,7 +109,7 @@ func (l *loop) measureData(ctx context.Context, a control.Action) {
 		l.dump.start(l.replied, func() int64 {
 			bytes, err := replication.Measure(ctx, c)
 			if l.record(a, err); err != nil {
-				return 0
+				return -1
 			}
 			slog.Info("volume: the data is measured", "bytes", bytes)
 			return bytes

@@ -154,7 +154,7 @@ func (t *tick) holdsAOF() bool {
 		}
 	case !r.IsReplica():
 		return false
-	case t.needsMeasurement() || t.needsReplacement(t.dataBytes()):
+	case t.isSizeInDoubt() || t.needsReplacement(t.dataBytes()):
 	case t.since(m.triedAt) < minVolumeRetry: // The space of the deleted files may not count as free yet.
 	case !m.isSuspended && r.Link != topology.LinkUp:
 		return false

@@ -19,13 +19,19 @@ const (
 // sample is the size of the data on disk at one moment. The zero value describes an empty Redis.
 type sample struct{ diskBytes, memoryBytes, aofBytes int64 }
 
+func (s sample) scaledTo(memoryBytes int) int64 {
+	return int64(float64(s.diskBytes) * float64(memoryBytes) / float64(s.memoryBytes))
+}
+
 type rewriteMemory struct {
 	sample     sample
 	pending    sample // what was known when the running measurement began
 	measuredAt time.Time
-	baseBytes  int64  // of the AOF at the last tick
-	idleMemory int64  // the data in memory at the last tick without a rewrite; 0 if Redis had not loaded it
-	started    sample // what was known when the running rewrite began; zero if there is none that should fit
+	retryAt    time.Time     // of a measurement that has failed
+	retryPause time.Duration // before that
+	baseBytes  int64         // of the AOF at the last tick
+	idleMemory int64         // the data in memory at the last tick without a rewrite; 0 if Redis had not loaded it
+	started    sample        // what was known when the running rewrite began; zero if there is none that should fit
 
 	rewritingAt time.Time     // when a rewrite was last running or about to start
 	pause       time.Duration // before the next rewrite, if the last one has not freed the space
@@ -65,7 +71,7 @@ func (t *tick) watchRewrites() {
 		return
 	}
 	size := t.dataBytes()
-	// Writes go on during a rewrite, and the first may be ended for lack of memory.
+	// Writes continue during a rewrite, and the first may be ended for lack of memory.
 	needed := 2*size + 2*t.fullBelow()
 	m.allowsAutoRewrites = v.FreeBytes >= needed+autoRewriteMargin
 
@@ -84,6 +90,7 @@ func (t *tick) watchRewrites() {
 	case r.HasFork() || r.AOFRewriteDue:
 		t.keepRoomDuringFork(size)
 	case t.needsMeasurement():
+		t.slowWritesIf(t.isRoomTight(t.likelyBytes()))
 		if !isSettled {
 			t.again(urgent)
 		} else if t.since(m.measuredAt) >= minVolumeRetry {
@@ -107,6 +114,10 @@ func (t *tick) takeSample() {
 		m.sample, m.measuredAt = sample{v.BaseBytes, m.idleMemory, v.BaseBytes}, time.Time{}
 	case v.MeasuredBytes > 0 && !m.measuredAt.IsZero():
 		m.sample, m.measuredAt = sample{v.MeasuredBytes, m.pending.memoryBytes, m.pending.aofBytes}, time.Time{}
+		m.retryPause = 0
+	case v.HasFailedMeasurement:
+		m.retryPause = nextVolumeRetry(m.retryPause)
+		m.retryAt = t.now.Add(m.retryPause)
 	case m.started != sample{} && r.HasCompleteAOF() && r.LastAOFRewrite == topology.WriteFailed:
 		m.sample = sample{} // It may have been wrong.
 	}
@@ -121,11 +132,20 @@ func (t *tick) dataBytes() int64 { return t.dataBytesBy(t.Memory.volume.rewrite.
 func (t *tick) dataBytesBy(s sample) int64 {
 	grown := int64(t.Redis.DatasetMemory) - s.memoryBytes
 	if grown < 0 {
-		return int64(float64(s.diskBytes) * float64(t.Redis.DatasetMemory) / float64(s.memoryBytes))
+		return s.scaledTo(t.Redis.DatasetMemory)
 	} else if t.Redis.AOFEnabled {
 		grown = min(grown, max(0, t.Volume.FileBytes-s.aofBytes))
 	}
 	return s.diskBytes + grown
+}
+
+// likelyBytes is like dataBytes, if what has been added compresses as well as the sample. No rewrite relies on that.
+func (t *tick) likelyBytes() int64 {
+	s := t.Memory.volume.rewrite.sample
+	if s.memoryBytes == 0 {
+		return t.dataBytes()
+	}
+	return min(t.dataBytes(), s.scaledTo(t.Redis.DatasetMemory))
 }
 
 // mostDataBytes returns how large a file with the data of another unit can be.
@@ -136,8 +156,13 @@ func mostDataBytes(other *topology.Redis) int64 {
 	return int64(other.DatasetMemory)
 }
 
-// needsMeasurement reports whether a rewrite may or may not fit, and the data has changed too much since the sample to tell.
+// needsMeasurement reports whether the rules wait for a measurement. After one has failed, they go by dataBytes until the next.
 func (t *tick) needsMeasurement() bool {
+	return t.isSizeInDoubt() && !t.now.Before(t.Memory.volume.rewrite.retryAt)
+}
+
+// isSizeInDoubt reports whether a rewrite may or may not fit, and the data has changed too much since the sample to tell.
+func (t *tick) isSizeInDoubt() bool {
 	v, r, s := t.Volume, &t.Redis, t.Memory.volume.rewrite.sample
 	if t.fullBelow() == 0 || r.SyncState() != topology.HasData {
 		return false
@@ -145,7 +170,8 @@ func (t *tick) needsMeasurement() bool {
 		return false
 	}
 	grown, step := int64(r.DatasetMemory)-s.memoryBytes, max(s.memoryBytes/4, t.fullBelow())
-	hasChanged := s == sample{} || grown > step || v.FileBytes-s.aofBytes > v.SizeBytes/8
+	mayCompress := t.dataBytes()-t.likelyBytes() > t.fullBelow() && t.isRewriteUseful(t.likelyBytes())
+	hasChanged := s == sample{} || grown > step || v.FileBytes-s.aofBytes > v.SizeBytes/8 || mayCompress
 	return -grown > step || hasChanged && !t.rewriteFits(t.dataBytes())
 }
 
@@ -161,6 +187,10 @@ func (t *tick) rewriteFreesSpace(aofBytes, size int64) bool {
 	return spare > 0 && aofBytes-size >= max(t.fullBelow(), min(size/4, spare-t.fullBelow()))
 }
 
+func (t *tick) isRewriteUseful(size int64) bool {
+	return t.rewriteFits(size) && t.rewriteFreesSpace(int64(t.Redis.AOFBytes), size)
+}
+
 func (t *tick) rewriteIfUseful(size int64) {
 	v, m, r := t.Volume, &t.Memory.volume.rewrite, &t.Redis
 	// If the last rewrite has not failed, and the file has grown since, the next need not wait.
@@ -168,7 +198,7 @@ func (t *tick) rewriteIfUseful(size int64) {
 		m.pause = min(m.pause, rewriteGrace)
 	}
 	switch {
-	case !t.rewriteFits(size) || !t.rewriteFreesSpace(int64(r.AOFBytes), size):
+	case !t.isRewriteUseful(size):
 		m.pause = 0
 	case r.HasDiskError:
 		// The writes that Redis could not append would be in the new AOF twice.
@@ -176,7 +206,7 @@ func (t *tick) rewriteIfUseful(size int64) {
 		m.rewritingAt, m.pause, m.started = t.now, nextVolumeRetry(m.pause), sample{diskBytes: size, aofBytes: v.FileBytes}
 		t.do(Action{Kind: RewriteAOF}.info("volume: the append-only file is rewritten to free space", "free_bytes", v.FreeBytes))
 	case m.pause <= rewriteGrace:
-		t.slowWritesIf(t.spareBeside(size) < 2*t.fullBelow())
+		t.slowWritesIf(t.isRoomTight(size))
 	}
 }
 
@@ -201,13 +231,18 @@ func (t *tick) keepRoomDuringFork(size int64) {
 	switch {
 	case !r.AOFEnabled:
 	case t.needsMeasurement() && !m.measuredAt.IsZero():
-		// A rewrite may turn out to fit. It would not free what the data grows by.
+		// A rewrite may turn out to fit. It would free what is overwritten, and part of what the data grows by if that compresses.
 		overwritten := v.FileBytes - m.pending.aofBytes - max(0, int64(r.DatasetMemory)-m.pending.memoryBytes)
-		t.slowWritesIf(overwritten > t.fullBelow()/2 && t.rewriteFits(m.sample.diskBytes))
+		t.slowWritesIf(overwritten > t.fullBelow()/2 && t.rewriteFits(m.sample.diskBytes) || t.isRoomTight(t.likelyBytes()))
 	case !r.IsMaster() && len(t.Cluster.Peers) > 2: // It can replace its AOF, so clients need not wait for its backup.
-	case t.rewriteFits(size) && t.rewriteFreesSpace(int64(r.AOFBytes), size):
-		t.slowWritesIf(t.spareBeside(size) < 2*t.fullBelow())
+	default:
+		t.slowWritesIf(t.isRoomTight(size))
 	}
+}
+
+// isRoomTight reports whether the next writes may take the room of a useful rewrite of that size.
+func (t *tick) isRoomTight(size int64) bool {
+	return t.Redis.AOFEnabled && t.isRewriteUseful(size) && t.spareBeside(size) < 2*t.fullBelow()
 }
 
 func (t *tick) slowWritesIf(isTight bool) {

@@ -90,6 +90,46 @@ func TestDataIsMeasuredOnlyIfThatDecidesWhetherARewriteFits(t *testing.T) {
 	u.expect(MeasureData)
 }
 
+func TestFailedMeasurementIsRepeatedLaterEachTime(t *testing.T) {
+	u := withFree(t, a, 0)
+	u.hold(500, 500)
+	for _, pause := range []time.Duration{5, 10, 20, 40} {
+		u.expect(MeasureData)
+		u.Volume.HasFailedMeasurement = true
+		u.expect()
+		u.Volume.HasFailedMeasurement, u.now = false, u.now.Add((pause-1)*time.Second)
+		u.expect()
+		u.now = u.now.Add(time.Second)
+	}
+}
+
+func TestFailedMeasurementDoesNotHoldBackARewriteThatTheSampleAllows(t *testing.T) {
+	u := withData(t, a, 900, 700)
+	u.noteMeasurement(200)
+	u.hold(600, 700)
+	u.expect(MeasureData)
+	u.Volume.HasFailedMeasurement = true
+	u.expect(RewriteAOF)
+}
+
+func TestDataThatCompressesIsSlowedBeforeItOutgrowsItsRewrite(t *testing.T) {
+	u := withData(t, a, 500, 125)
+	u.noteMeasurement(125)
+	u.hold(900, 525)
+	u.expect(MeasureData)
+	u.Redis.Saving = true
+	u.hold(1000, 625)
+	u.expect()
+	u.hold(1050, 675)
+	u.expect(SlowWrites)
+
+	// What was added during the measurement counts in full, so it takes another.
+	u = withData(t, a, 1000, 610)
+	u.noteMeasurement(250)
+	u.hold(1070, 680)
+	u.expect(SlowWrites, MeasureData)
+}
+
 func TestFailedRewriteDiscardsTheSample(t *testing.T) {
 	u := withData(t, a, 600, 700)
 	u.noteMeasurement(100)

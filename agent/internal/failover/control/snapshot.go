@@ -37,15 +37,16 @@ type Process struct {
 
 // Volume is the state of this unit's volume.
 type Volume struct {
-	Data          topology.Data // set only while Redis is not running
-	AOFBytes      int64         // likewise
-	WrittenAt     time.Time     // likewise; the last write to the data files
-	IsLarge       bool          // likewise; a failover or a full sync is faster than loading the AOF
-	HasEmptyAOF   bool          // likewise
-	MayStartEmpty bool          // the charm allows this unit to be the primary without data
-	StandbyEpoch  config.StandbyEpoch
-	ErrorAt       time.Time // when Redis last logged a failed write
-	MeasuredBytes int64     // the result of MeasureData, in one snapshot
+	Data                 topology.Data // set only while Redis is not running
+	AOFBytes             int64         // likewise
+	WrittenAt            time.Time     // likewise; the last write to the data files
+	IsLarge              bool          // likewise; a failover or a full sync is faster than loading the AOF
+	HasEmptyAOF          bool          // likewise
+	MayStartEmpty        bool          // the charm allows this unit to be the primary without data
+	StandbyEpoch         config.StandbyEpoch
+	ErrorAt              time.Time // when Redis last logged a failed write
+	MeasuredBytes        int64     // the result of MeasureData, in one snapshot
+	HasFailedMeasurement bool      // likewise
 	Space
 }
 
