@@ -636,6 +636,16 @@ def is_growth_stopped(client: redis.Redis, key: object, value: bytes) -> bool:
     return False
 
 
+def store_until_growth_stops(node: Node, value: bytes) -> int:
+    wait_until(lambda: write_guard(node) == 0, "the primary needs no replica")
+    client, count = node.client(), 0
+    while not is_growth_stopped(client, count, value):
+        count += 1
+        if shutil.disk_usage(volume(node)).free < VOLUME_BYTES // 4:
+            node.wait_for_check()
+    return count
+
+
 def assert_no_rewrite_has_failed(cluster: RealCluster) -> None:
     for node in cluster.nodes.values():
         assert "No space left" not in node.log("redis") and EXITED not in node.log("redis")
@@ -644,14 +654,10 @@ def assert_no_rewrite_has_failed(cluster: RealCluster) -> None:
 @pytest.mark.parametrize("policy", ["allkeys-lru", pytest.param("noeviction", marks=EXTENDED)])
 def test_growth_stops_without_evictions_and_resumes_after_deletes(form, policy: str):
     cluster = form(1)
-    node, count = cluster.primary_node, 0
-    wait_until(lambda: write_guard(node) == 0, "the primary needs no replica")
+    node = cluster.primary_node
     client, value = node.client(), os.urandom(MIB // 4)
     client.config_set("maxmemory-policy", policy)
-    while not is_growth_stopped(client, count, value):
-        count += 1
-        if shutil.disk_usage(volume(node)).free < VOLUME_BYTES // 4:
-            node.wait_for_check()
+    count = store_until_growth_stops(node, value)
     assert 2 * FULL_BELOW < shutil.disk_usage(volume(node)).free < VOLUME_BYTES // 5
     assert client.dbsize() == count
 
@@ -668,6 +674,20 @@ def test_growth_stops_without_evictions_and_resumes_after_deletes(form, policy: 
     wait_until(lambda: shutil.disk_usage(volume(node)).free > VOLUME_BYTES // 2, "space is freed")
     assert (client.dbsize(), client.info()["evicted_keys"]) == (11, 0)
     assert_no_rewrite_has_failed(cluster)
+
+
+@pytest.mark.extended
+def test_eviction_that_an_operator_turns_on_does_not_drain_a_stopped_store(form):
+    node = form(1).primary_node
+    client, value = node.client(), os.urandom(MIB // 4)
+    count = store_until_growth_stops(node, value)
+    client.config_set("maxmemory-policy", "allkeys-lru")
+    wait_until(lambda: client.info()["maxmemory_policy"] == "noeviction", "eviction is off")
+    wait_until(lambda: is_growth_stopped(client, 0, value), "growth is stopped again")
+    print(f"{client.info()['evicted_keys']} of {count} keys are evicted")
+    assert client.dbsize() >= count * 0.96
+    client.flushall()
+    wait_until(lambda: client.info()["maxmemory_policy"] == "allkeys-lru", "the policy applies")
 
 
 @pytest.mark.extended

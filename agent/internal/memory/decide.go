@@ -71,6 +71,8 @@ type State struct {
 	overhead                 int    // memory in use beyond used_memory and sockets, last measured without a fork
 	loweredAtUse             int    // memory use when maxmemory was last lowered
 	formerPolicy             string // the maxmemory-policy to go back to once growth may resume
+	stoppedData              int    // the data at the last decision that stopped growth
+	gap                      bound  // between that and Stopped
 	clients, reply, replicas bound
 	fork                     fork
 	failedForks              int // in a row, and for a unit
@@ -117,7 +119,7 @@ func Decide(o *Observation, s State, now time.Time) Decision {
 			d.overhead = max(0, o.Used-o.Sockets-o.Redis.UsedMemory-o.Redis.ReusableMemory)
 		}
 		d.limitData(o, isUnshared)
-		d.stopGrowth(o)
+		d.stopGrowth(o, now)
 		d.Settings = d.settings(o, now)
 		if d.Stopped > 0 {
 			d.Settings.MaxMemory = min(d.Stopped, cmp.Or(d.Settings.MaxMemory, d.Stopped))

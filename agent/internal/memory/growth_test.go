@@ -6,10 +6,10 @@ import (
 	"pod-agent/internal/topology"
 )
 
-// stopped returns a store with 300 MiB of data whose volume has a fifth free.
+// stopped returns a store with 300 MiB of data whose volume is nearly full.
 func stopped(t *testing.T) *unit {
 	u := newUnit(t, 300, 320)
-	u.Redis.MayEvict, u.Volume = false, Volume{StopsGrowth: true, FreeShare: 0.2}
+	u.Redis.MayEvict, u.Volume = false, Volume{StopsGrowth: true}
 	return u
 }
 
@@ -18,13 +18,12 @@ func TestMaxMemoryStaysBelowTheDataUntilTheVolumeHasRoom(t *testing.T) {
 		u := stopped(t)
 		u.Limit = limit
 		u.use(320)
-		u.expectMaxMemory(240)
-		u.Redis.UsedMemory = 250 * mib
+		u.expectMaxMemory(295)
+		u.Redis.UsedMemory = 290 * mib
 		u.use(320)
-		u.expectMaxMemory(200)
-		u.Volume.FreeShare = 0.1
+		u.expectMaxMemory(210) // Further deletes must not cross the gap.
 		u.use(320)
-		u.expectMaxMemory(100)
+		u.expectMaxMemory(285)
 		u.Volume.StopsGrowth = false
 		u.use(320)
 		u.expectMaxMemory(u.Option.For(limit) / mib)
@@ -48,7 +47,12 @@ func TestCacheDoesNotEvictWhileMaxMemoryIsLoweredForTheVolume(t *testing.T) {
 	u.expectMaxMemory(384)
 	u.Redis.MayEvict, u.Redis.Policy = false, "noeviction"
 	u.use(320)
-	u.expectMaxMemory(240)
+	u.expectMaxMemory(295)
+
+	u.Redis.MayEvict, u.Redis.Policy = true, "allkeys-lfu" // by an operator
+	u.use(320)
+	u.expect("policy", u.Policy, "noeviction")
+	u.Redis.MayEvict, u.Redis.Policy = false, "noeviction"
 
 	u.Redis.Role = topology.RoleReplica
 	for range 2 { // until Redis has it

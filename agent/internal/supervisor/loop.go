@@ -74,10 +74,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	l.ApplyAll(ctx, snapshot, decision.Actions)
 
 	l.remember(decision.Memory, snapshot.Redis.IsMaster())
-	l.memoryWatcher.FollowVolume(memory.Volume{
-		StopsGrowth: l.memory.StopsGrowth(), AllowsRewrites: l.memory.AllowsAutoRewrites(),
-		FreeShare: float64(snapshot.Volume.FreeBytes) / float64(max(1, snapshot.Volume.SizeBytes)),
-	})
+	l.memoryWatcher.FollowVolume(memory.Volume{StopsGrowth: l.memory.StopsGrowth(), AllowsRewrites: l.memory.AllowsAutoRewrites()})
 	l.PublishCandidacy(ctx, snapshot)
 	l.queryOtherPods(ctx, snapshot, decision)
 	return decision.Pause
