@@ -34,12 +34,16 @@ VOLUME_STOPS_GROWTH = (
     "Redis rejects new data, the volume of {unit} is nearly full: delete data, or raise "
     "volume-size"
 )
+DELETES_NOT_STORED = (
+    "The volume of {unit} is full, a restart undoes deletes: delete more, add a unit, or raise "
+    "volume-size"
+)
 HISTORY_FILLS_VOLUME = (
-    "Primary rejects writes, old writes fill the volume of {unit}: scale to 3 units, or raise "
+    "Primary rejects writes, old writes fill the volume of {unit}: add a unit, or raise "
     "volume-size"
 )
 HISTORY_MAY_FILL_VOLUME = (
-    "Primary rejects writes, the volume of {unit} is full: free space, scale to 3 units, or raise "
+    "Primary rejects writes, the volume of {unit} is full: free space, add a unit, or raise "
     "volume-size"
 )
 WRITES_LACK_REPLICAS = (

@@ -427,6 +427,7 @@ COMMON = (
 """Status rules shared by units and the application."""
 
 UNIT_FAULTS = (
+    Rule(ops.BlockedStatus, shortages.unstored_deletes_status),
     Rule(ops.BlockedStatus, disk_space.full),
     Rule(ops.BlockedStatus, recovery.unusable),
     # These rules precede the login errors: if Redis cannot start, such an error may come from
@@ -518,6 +519,7 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, sizing.pod_down_status),
         Rule(ops.BlockedStatus, _with_refused_size(start_failure.app_status)),
         Rule(ops.BlockedStatus, failover_quorum.blocked_status),
+        Rule(ops.BlockedStatus, _with_refused_size(shortages.unstored_deletes_status)),
         Rule(ops.BlockedStatus, _with_refused_size(_of_failing_primary(shortages.volume_status))),
         Rule(ops.BlockedStatus, _of_failing_primary(recovery.aof_write_status)),
         Rule(ops.BlockedStatus, _with_refused_size(_of_failing_primary(shortages.memory_status))),

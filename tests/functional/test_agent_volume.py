@@ -530,8 +530,9 @@ def wait_for_recovery(cluster: RealCluster, records: dict[str, str]) -> None:
 
 
 @pytest.mark.extended
-def test_volumes_that_are_full_of_history_recover_one_at_a_time(form):
-    cluster = form()
+@pytest.mark.parametrize("size", [2, 3])
+def test_volumes_that_are_full_of_history_recover_one_at_a_time(form, size: int):
+    cluster = form(size)
     nodes = list(cluster.nodes.values())
     records = fill_with_history(cluster, nodes)
     for node in nodes:
@@ -575,13 +576,11 @@ def test_replicas_recover_beside_a_primary_that_has_suspended_its_aof(form):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("size", [2, 3])
-def test_history_stays_while_a_majority_would_lack_the_data(form, size: int):
-    cluster = form(size)
-    primary, replica, *others = nodes = list(cluster.nodes.values())
+def test_history_stays_while_a_majority_would_lack_the_data(form):
+    cluster = form()
+    primary, replica, other = nodes = list(cluster.nodes.values())
     fill_with_history(cluster, nodes)
-    for node in others:
-        node.kill("redis")
+    other.kill("redis")
     for node in (primary, replica):
         node.set(checkInterval=0.2)
     wait_for_log(replica, "not eligible: its volume is full")
@@ -592,9 +591,11 @@ def test_history_stays_while_a_majority_would_lack_the_data(form, size: int):
 
 @pytest.mark.extended
 @pytest.mark.parametrize("room", [2 * FULL_BELOW, VOLUME_BYTES], ids=["little", "plenty"])
-def test_reads_go_on_while_many_keys_expire_on_full_volumes(form, room: int):
-    cluster = form(2)  # Three units would replace their files, and hand over.
-    primary, nodes = cluster.primary_node, list(cluster.nodes.values())
+def test_reads_continue_while_many_keys_expire_on_full_volumes(form, room: int):
+    cluster = form()
+    primary, replica, absent = cluster.nodes.values()
+    nodes = [primary, replica]
+    absent.kill("redis")  # Otherwise the units would replace their files, and hand over.
     client, keys, value = primary.client(), 8000, os.urandom(2 * FULL_BELOW).hex()
     client.set("kept", value)
     # The deletions take twice the room that the volumes have left.
@@ -688,6 +689,89 @@ def test_eviction_that_an_operator_turns_on_does_not_drain_a_stopped_store(form)
     assert client.dbsize() >= count * 0.96
     client.flushall()
     wait_until(lambda: client.info()["maxmemory_policy"] == "allkeys-lru", "the policy applies")
+
+
+QUEUE_VOLUME_BYTES = 16 * MIB
+UNSTORED = "a restart undoes their deletes"
+
+
+def fill_queue(cluster: RealCluster, item_bytes: int) -> int:
+    """Push numbered items that do not compress until growth stops, and return their number."""
+    node, count, batch = cluster.primary_node, 0, 100_000 // item_bytes
+    wait_until(lambda: accepts_writes(node), "writes are accepted")
+    with node.client() as client, contextlib.suppress(redis.OutOfMemoryError):
+        while True:
+            numbers = range(count, count + batch)
+            client.lpush("jobs", *(n.to_bytes(3) + os.urandom(item_bytes - 3) for n in numbers))
+            count += batch
+            wait_for_aof(node)  # On so small a volume, a few batches take the room of a rewrite.
+            if shutil.disk_usage(volume(node)).free < QUEUE_VOLUME_BYTES // 4:
+                node.wait_for_check()
+    return count
+
+
+def pop_singly(cluster: RealCluster, until: Callable[[], bool] = lambda: False) -> list[int]:
+    """Send single RPOPs in pipelines until the queue is empty, and return the items' numbers."""
+    numbers, is_empty = [], False
+
+    def pop() -> bool:
+        nonlocal is_empty
+        before = len(numbers)
+        with contextlib.suppress(redis.ConnectionError), cluster.primary_node.client() as client:
+            connection = client.connection_pool.get_connection()
+            connection.send_packed_command([b"RPOP jobs\r\n" * 2000])
+            for _ in range(2000):
+                with contextlib.suppress(redis.ResponseError):
+                    if item := connection.read_response(disable_decoding=True):
+                        numbers.append(int.from_bytes(item[:3]))
+                    is_empty = item is None
+        return is_empty or len(numbers) > before
+
+    while not (is_empty or until()):
+        wait_until(pop, "a pop is served")
+    return numbers
+
+
+def wait_for_empty_queue_on_the_volumes(cluster: RealCluster) -> None:
+    wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted")
+    assert_no_rewrite_has_failed(cluster)
+    for node in cluster.nodes.values():
+        node.kill("redis")
+    for node in cluster.nodes.values():
+        node.start_redis()
+    wait_until(lambda: accepts_writes(cluster.primary_node), "the data is loaded")
+    assert cluster.primary_node.client().keys() == ["probe"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("item_bytes", [10, 100])
+@pytest.mark.parametrize("size", [1, 2])
+def test_single_pops_of_small_items_free_the_volume(form, size: int, item_bytes: int):
+    cluster = form(size, mount=lambda node: mount_tmpfs(node, QUEUE_VOLUME_BYTES))
+    count = fill_queue(cluster, item_bytes)
+    assert pop_singly(cluster) == list(range(count))
+    logs = "".join(node.log("redis") for node in cluster.nodes.values())
+    assert (UNSTORED in logs, "written anew" in logs) == (size == 1, size == 2)
+    wait_for_empty_queue_on_the_volumes(cluster)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("item_bytes", [10, 100])
+def test_kill_on_a_full_volume_undoes_only_the_unstored_pops(form, item_bytes: int):
+    cluster = form(1, mount=lambda node: mount_tmpfs(node, QUEUE_VOLUME_BYTES))
+    node, count = cluster.primary_node, fill_queue(cluster, item_bytes)
+    stored = len(pop_singly(cluster, until=lambda: write_guard(node) > 0))
+    wait_for_log(node, UNSTORED)
+    wait_until(lambda: write_guard(node) == 0, "the fence is lowered")
+    files = {path: path.read_bytes() for path in volume(node).glob("appendonlydir/*")}
+    assert node.client().ltrim("jobs", 0, (count - stored) * 3 // 4)
+    assert is_growth_stopped(node.client(), "more", b"1")
+
+    node.kill("redis")
+    assert {path: path.read_bytes() for path in volume(node).glob("appendonlydir/*")} == files
+    node.start_redis()
+    assert pop_singly(cluster) == list(range(stored, count))
+    wait_for_empty_queue_on_the_volumes(cluster)
 
 
 @pytest.mark.extended

@@ -82,34 +82,35 @@ def test_keys_can_be_deleted_with_persistence_off(cluster: Cluster):
     assert quorum.count_keys(cluster) == [len(quorum.KEYS) - 1] * 3
 
 
-def with_running_aof(cluster: Cluster) -> list[str]:
-    infos = {unit: cluster.ask(unit, "redis", "INFO persistence") for unit in cluster.alive()}
-    return [unit for unit, lines in infos.items() if "aof_enabled:0" not in lines]
-
-
-@pytest.mark.parametrize(("units", "aof"), [(1, "running"), (2, "running"), (2, "suspended")])
-def test_third_unit_recovers_volumes_that_are_full_of_history(
-    tmp_path: Path, units: int, aof: str
+@pytest.mark.parametrize(
+    ("units", "persistence", "later_units"),
+    [(1, "fast", 2), (1, "fast", 3), (1, "durable", 2), (2, "fast", 2)],
+)
+def test_two_units_or_more_recover_volumes_that_are_full_of_history(
+    tmp_path: Path, units: int, persistence: str, later_units: int
 ):
-    config = {"down-after": 10_000}
+    config = {"down-after": 10_000, "persistence": persistence}
     with Cluster("history", tmp_path, config, period_s=None, storage_mb=64) as cluster:
         cluster.form(units)
-        primary = cluster.primary()
-        if aof == "suspended":
-            # Its deletion takes 1 MB, once the volumes are full.
-            expiring = "redis.call('SET', string.rep('k', 1000000), 1, 'EX', 30)"
-            cluster.ask(primary, "redis", f'EVAL "{expiring}" 0')
+        primary, keys = cluster.primary(), 100
         space = cluster.model.exec(primary, "redis", ["stat", "-f", "-c", "%a %S", c.STORAGE_DIR])
         blocks, block_bytes = map(int, space.stdout.split())
         # One script leaves 2.5 MB, before any rewrite can begin. The data takes a fifth.
         writes = (blocks * block_bytes - 2_500_000) // 100_050
-        write = "redis.call('SET', n % 100, string.rep('x', 100000))"
-        cluster.ask(primary, "redis", f'EVAL "for n = 1, {writes} do {write} end" 0')
-        if aof == "suspended":
-            cluster.until(lambda: with_running_aof(cluster))
-            cluster.tick(cluster.leader())
-        cluster.wait_for_status(APP, "blocked", "scale to 3 units")
-        cluster.model.add_unit(APP, 3 - units)
-        cluster.until(lambda: cluster.not_active(3) or cluster.problems(3), hold_s=3.0)
-        assert [cluster.ask(each, "redis", "DBSIZE") for each in cluster.alive()] == [["100"]] * 3
+        noise = "local t = {} for i = 1, 1e5 do t[i] = string.char(math.random(0, 255)) end"
+        write = f"for n = 1, {writes} do redis.call('SET', n % {keys}, value) end"
+        cluster.ask(primary, "redis", f'EVAL "{noise} local value = table.concat(t) {write}" 0')
+        if (units, persistence) == (1, "fast"):
+            cluster.wait_for_status(APP, "blocked", "a restart undoes deletes")
+            cluster.until(lambda: [n for n in cluster.ask(primary, "redis", "DEL 0") if n != "1"])
+            keys -= 1
+        if units == 1:
+            cluster.wait_for_status(APP, "blocked", "add a unit")
+            cluster.model.add_unit(APP, later_units - units)
+        cluster.until(lambda: ["no handover"] if cluster.primary() == primary else [])
+        cluster.until(
+            lambda: cluster.not_active(later_units) or cluster.problems(later_units), hold_s=3.0
+        )
+        sizes = [cluster.ask(each, "redis", "DBSIZE") for each in cluster.alive()]
+        assert sizes == [[str(keys)]] * later_units
         assert cluster.ask(cluster.primary(), "redis", "SET key 1") == ["OK"]

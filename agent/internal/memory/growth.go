@@ -4,8 +4,9 @@ import "time"
 
 // Volume is what the control loop has decided about the volume.
 type Volume struct {
-	StopsGrowth    bool
-	AllowsRewrites bool // there is room for those that Redis starts by itself
+	StopsGrowth      bool
+	RefusesAllGrowth bool // even just after a large delete, because writes are not stored
+	AllowsRewrites   bool // there is room for those that Redis starts by itself
 }
 
 func (s *State) isStoppingGrowth() bool { return s.Stopped > 0 || s.formerPolicy != "" }
@@ -22,6 +23,8 @@ func (d *Decision) stopGrowth(o *Observation, now time.Time) {
 		d.Policy = d.formerPolicy
 	case r.MayEvict:
 		d.formerPolicy, d.Policy = r.Policy, "noeviction"
+	case o.Volume.RefusesAllGrowth:
+		d.Stopped = 1
 	default:
 		// The gap below the data is what an operator evicts by turning eviction on, so it is narrow. It widens while deletes could
 		// cross it between two checks. Redis logs each change.

@@ -24,7 +24,10 @@ func TestMaxMemoryStaysBelowTheDataUntilTheVolumeHasRoom(t *testing.T) {
 		u.expectMaxMemory(210) // Further deletes must not cross the gap.
 		u.use(320)
 		u.expectMaxMemory(285)
-		u.Volume.StopsGrowth = false
+		u.Volume.RefusesAllGrowth = true
+		u.use(320)
+		u.expect("maxmemory", u.Settings.MaxMemory, 1)
+		u.Volume = Volume{}
 		u.use(320)
 		u.expectMaxMemory(u.Option.For(limit) / mib)
 		u.expect("policy", u.Policy, "")

@@ -95,7 +95,7 @@ func (w *Watcher) FollowVolume(v Volume) {
 	if w == nil {
 		return
 	}
-	if old := w.volume.Swap(&v); old.StopsGrowth != v.StopsGrowth || old.AllowsRewrites != v.AllowsRewrites {
+	if old := w.volume.Swap(&v); *old != v {
 		w.checkNow()
 	}
 }

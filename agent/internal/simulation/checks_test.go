@@ -277,11 +277,12 @@ func (w *world) settle(limit, maxLoss time.Duration) {
 	}
 }
 
-// checkCopies runs before a unit deletes its AOF to make room. Only one that has missed writes may do so without a majority.
+// checkCopies runs before a unit deletes its AOF to make room. Only one that has missed writes, or the replica of two units, may
+// do so without a majority.
 func (u *unit) checkCopies() {
 	copies, needed := count(u.plannedUnits(), func(each *unit) bool { return each != u && each.volume.aof != nil }), 1
 	if u.volume.aof == u.redis.data {
-		needed = len(u.planned)/2 + 1
+		needed = min(len(u.planned)/2+1, max(1, len(u.planned)-1))
 	}
 	if copies < needed && !u.hasLostVolume {
 		u.fail("an AOF is deleted, and too few volumes have one: %s, with %d others", u, copies)

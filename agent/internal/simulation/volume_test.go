@@ -122,7 +122,7 @@ func fullVolumes(w *world) {
 
 // grownAOF lets the AOF fill every volume, although the data alone fits. Keys may expire, and there may be another fault.
 func grownAOF(w *world) {
-	if len(w.planned) < 3 || w.isVolatile {
+	if len(w.planned) < 2 || w.isVolatile {
 		singleFault(w) // Such an application waits for the operator, or has no AOF.
 		return
 	}
@@ -202,6 +202,11 @@ func TestScriptsOfGrownAOFs(t *testing.T) {
 			growAll(w)
 			w.settle(60*second, 0)
 			w.require(!slices.ContainsFunc(w.units, (*unit).isLow), "all have room")
+		}},
+		{"two units replace their AOFs in turn", setup{size: 2, copyTime: slowCopy}, func(w *world, _, _, _ *unit) {
+			growAll(w)
+			w.settle(60*second, 0)
+			w.require(!slices.ContainsFunc(w.units, (*unit).isLow), "both have room")
 		}},
 		{"no replica deletes its AOF while another is away", slowThree, func(w *world, a, b, c *unit) {
 			growAll(w)

@@ -74,7 +74,9 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	l.ApplyAll(ctx, snapshot, decision.Actions)
 
 	l.remember(decision.Memory, snapshot.Redis.IsMaster())
-	l.memoryWatcher.FollowVolume(memory.Volume{StopsGrowth: l.memory.StopsGrowth(), AllowsRewrites: l.memory.AllowsAutoRewrites()})
+	l.memoryWatcher.FollowVolume(memory.Volume{
+		StopsGrowth: l.memory.StopsGrowth(), RefusesAllGrowth: l.memory.RefusesAllGrowth(), AllowsRewrites: l.memory.AllowsAutoRewrites(),
+	})
 	l.PublishCandidacy(ctx, snapshot)
 	l.queryOtherPods(ctx, snapshot, decision)
 	return decision.Pause

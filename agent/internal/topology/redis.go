@@ -39,7 +39,7 @@ type Redis struct {
 	IsRoutineRewrite bool      // config.RoutineRewriteSetting
 
 	IsStopping       bool     // the pod is terminating
-	HasSuspendedAOF  bool     // the AOF was turned off behind a fence, so its files lack no acknowledged write
+	HasSuspendedAOF  bool     // the AOF was turned off behind a fence, so its files lack at most the deletes of a single unit
 	IsLocked         bool     // the handover lock is held
 	IsHandingOver    bool     // the lock has a holder other than a stopping replica
 	StaleLockHolders []Client // holders that have stopped sending PINGs

@@ -53,6 +53,15 @@ def _own_shortage(state: ClusterState) -> str:
     return report.delay.value if report.delay else ""
 
 
+def unstored_deletes_status(state: ClusterState) -> str | None:
+    """Report a single unit that has suspended its AOF, so that it can serve deletes."""
+    redis = state.own_redis
+    is_suspended = redis and redis.is_primary and state.config.persists and not redis.aof_enabled
+    if is_suspended and len(state.planned) == 1 and state.pod.memory.stops_growth:
+        return messages.DELETES_NOT_STORED.format(unit=state.unit(state.host))
+    return None
+
+
 def memory_status(state: ClusterState) -> str | None:
     redis = state.own_redis
     if redis is None or not redis.is_primary:
@@ -84,8 +93,8 @@ def volume_status(state: ClusterState) -> str | None:
     if progress := sizing.volume_progress(state):
         return messages.FULL_VOLUME_GROWS.format(reason=progress)
     text = messages.PRIMARY_VOLUME_FULL
-    # Three units recover by themselves, also on a cluster that cannot grow volumes.
-    if redis and len(state.planned) < 3:
+    # Two units recover by themselves, also on a cluster that cannot grow volumes.
+    if redis and len(state.planned) < 2:
         if disk_space.is_mostly_history(state, redis):
             text = messages.HISTORY_FILLS_VOLUME
         elif disk_space.may_be_history(state, redis):

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.state import ClusterState
+from core.values.pod import MemoryReport
 from decisions import plan
 from decisions.sizes import shortages
 from loop import status
@@ -87,9 +88,9 @@ def test_full_volume_of_a_replica_is_named_as_the_cause():
 
 @pytest.mark.parametrize(
     ("units", "dataset_bytes", "remedy"),
-    [(1, 300, "scale to 3"), (2, 300, "scale to 3"), (2, 900, "free up"), (3, 300, "free up")],
+    [(1, 300, "add a unit"), (1, 900, "free up"), (2, 300, "free up")],
 )
-def test_third_unit_is_advised_if_history_fills_the_volume(
+def test_second_unit_is_advised_if_history_fills_the_volume(
     units: int, dataset_bytes: int, remedy: str
 ):
     state = replace(at_rest(units), shortages={H0: "volume"})
@@ -100,16 +101,26 @@ def test_third_unit_is_advised_if_history_fills_the_volume(
 
 
 @pytest.mark.parametrize(
-    ("units", "dataset_bytes", "is_advised"), [(2, 300, True), (2, 900, False), (3, 300, False)]
+    ("units", "dataset_bytes", "is_advised"), [(1, 300, True), (1, 900, False), (2, 300, False)]
 )
-def test_third_unit_is_offered_if_the_aof_is_suspended(
+def test_second_unit_is_offered_if_the_aof_is_suspended(
     units: int, dataset_bytes: int, is_advised: bool
 ):
     state = replace(at_rest(units), shortages={H0: "volume"}).with_volume(size_bytes=1100)
     state = with_primary(state, settings=FENCED, dataset_bytes=dataset_bytes, aof_enabled=False)
     shown = next(status.app_statuses(state)).message
-    assert ("scale to 3 units" in shown) == is_advised
+    assert ("add a unit" in shown) == is_advised
     assert "is full: free" in shown, "Redis does not say what fills the volume"
+
+
+@pytest.mark.parametrize("free_bytes", [0, 2**30])
+def test_single_unit_says_that_its_deletes_are_not_stored(free_bytes: int):
+    state = at_rest(1).with_volume(free_bytes=free_bytes)
+    state = with_primary(state, is_full=True).with_pod(memory=MemoryReport(stops_growth=True))
+    for is_stored in (True, False):
+        seen = with_primary(state, aof_enabled=is_stored)
+        for shown in (next(status.app_statuses(seen)), next(status.unit_statuses(seen))):
+            assert ("a restart undoes deletes" in shown.message) != is_stored
 
 
 def test_empty_volume_that_is_too_small_for_maxmemory_is_named_in_active_statuses():

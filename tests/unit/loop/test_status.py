@@ -33,6 +33,7 @@ from core.values.pod import (
     ContainerView,
     Image,
     Mark,
+    MemoryReport,
     PodView,
     ServiceView,
     UnsupportedData,
@@ -67,6 +68,9 @@ from tests.unit.support.states import (
     with_sentinels,
 )
 
+SERVES_DELETES = with_redis(
+    at_rest(1), h0=replace(at_rest(1).redis[H0], is_full=True, aof_enabled=False)
+).with_pod(memory=MemoryReport(stops_growth=True))
 REPLICA = at_rest(host=H1, is_leader=False)
 SEVERITY = ("error", "blocked", "maintenance", "waiting", "active")
 
@@ -355,6 +359,7 @@ UNIT["blocked"] = [
         "evicting maxmemory-policy",
         with_redis(REPLICA, h1=primary(is_full=True, settings={"maxmemory": str(2**26)})),
     ),
+    (messages.DELETES_NOT_STORED.format(unit=f"{APP}/0"), SERVES_DELETES),
     (
         "The volume is full: free up space, or raise the volume-size option",
         REPLICA.with_volume(free_bytes=c.MIN_FREE_BYTES - 1),
@@ -646,6 +651,7 @@ APPLICATION["blocked"] = [
         "volume-size",
         replace(with_remote_primary(settings=FENCE), shortages={H1: "volume"}),
     ),
+    (messages.DELETES_NOT_STORED.format(unit=f"{APP}/0"), SERVES_DELETES),
     (messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
     (messages.CANNOT_START.format(unit=f"{APP}/2", reason="why", app=APP), BROKEN),
     (

@@ -12,6 +12,7 @@
 //	volume.go    what a full or failing volume changes in these
 //	rewrite.go   when the AOF is rewritten, and when growth stops
 //	history.go   how a volume that its AOF has filled recovers
+//	deletes.go   how a single unit serves deletes on a full volume
 //
 // election.go, standby.go, restore.go, external.go, yield.go, pair.go and maxmemory.go add the rules of one feature each.
 //

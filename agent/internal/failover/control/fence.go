@@ -69,7 +69,7 @@ func (t *tick) reasonsToFence() (found Reasons) {
 		found |= NoQuorum
 	}
 	// Sentinel treats MISCONF as no reply. The volume may recover during the failover, and later writes would be lost.
-	if t.lacksVolume() || t.Redis.HasDiskError && !t.Cluster.IsSingleUnit() {
+	if t.lacksVolume() && !t.servesDeletes() || t.Redis.HasDiskError && !t.Cluster.IsSingleUnit() {
 		found |= VolumeFails
 	}
 	if t.checkPartition() {
@@ -143,7 +143,7 @@ func (t *tick) reasonToStayFenced() Reasons {
 	switch {
 	case isRestoring && !t.isPersisted():
 		return Restoring
-	case !t.isPersisted():
+	case !t.isPersisted() && !t.servesDeletes():
 		return IncompleteAOF
 	case t.Redis.IsHandingOver && !isRestoring: // A restore holds the lock while it waits for writes to resume.
 		return HandingOver

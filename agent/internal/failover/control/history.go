@@ -25,7 +25,7 @@ type historyMemory struct {
 	triedAt      time.Time
 }
 
-// HasSuspendedAOF reports whether the AOF is off, and its files lack no acknowledged write.
+// HasSuspendedAOF reports whether the AOF is off, and its files lack no acknowledged write but those of deletes.go.
 func (m Memory) HasSuspendedAOF() bool { return m.history.fencedHost != "" }
 
 // watchHistory suspends or replaces the AOF.
@@ -44,18 +44,23 @@ func (t *tick) watchHistory() {
 		m.triedAt = t.now
 		t.do(Action{Kind: ReplaceAOF})
 	case t.mustSuspendAOF():
-		if m.isSuspended, m.fencedHost = true, r.PrimaryHost; r.IsMaster() {
-			m.fencedHost = t.Cluster.Host
-		}
-		t.do(Action{Kind: SuspendAOF}.warn("volume: the append-only file is suspended, so that expiring keys do not stop reads"))
+		t.suspendAOF("volume: the append-only file is suspended, so that expiring keys do not stop reads")
 	}
+}
+
+func (t *tick) suspendAOF(message string) {
+	m := &t.Memory.history
+	if m.isSuspended, m.fencedHost = true, t.Redis.PrimaryHost; t.Redis.IsMaster() {
+		m.fencedHost = t.Cluster.Host
+	}
+	t.do(Action{Kind: SuspendAOF}.warn(message))
 }
 
 // isStillFenced reports whether host is this unit's primary, and cannot have accepted writes unseen.
 func (t *tick) isStillFenced(host string) bool {
 	r := &t.Redis
 	if host == t.Cluster.Host {
-		return r.IsMaster() && r.IsFenced()
+		return r.IsMaster() && (r.IsFenced() || t.Memory.deletes.areUnstored)
 	} else if !r.IsReplica() || r.PrimaryHost != host || r.Link != topology.LinkUp {
 		return false
 	}
@@ -92,8 +97,9 @@ func (t *tick) needsReplacement(size int64) bool {
 
 // Keepers returns the other units that have the current data on their volumes, and whether the replica own may delete its files.
 //
-// Current files may go only if the keepers are a majority. Outdated ones need only the primary, or a recovery could never begin.
-// Behind a fence, the files of a replica that has restarted with its AOF off may be either. It counts others that are like it.
+// Current files may go only if the keepers are a majority, or the primary of two units. Outdated ones need only the primary, or a
+// recovery could never begin. Behind a fence, the files of a replica that has restarted with its AOF off may be either. It counts
+// others that are like it.
 func Keepers(c *config.Cluster, own *topology.Redis, peers *topology.Survey) (keepers []string, areEnough bool) {
 	primary, unsure := peers.RedisAt(own.PrimaryHost), 0
 	isCurrent := func(r *topology.Redis) bool {
@@ -112,10 +118,11 @@ func Keepers(c *config.Cluster, own *topology.Redis, peers *topology.Survey) (ke
 			unsure++
 		}
 	}
+	needed := max(1, min(len(c.Peers)/2+1, len(c.Peers)-1))
 	if own.AOFEnabled || isCurrent(own) {
-		return keepers, 2*len(keepers) > len(c.Peers)
+		return keepers, len(keepers) >= needed
 	}
-	return keepers, slices.Contains(keepers, own.PrimaryHost) && (!primary.IsFenced() || 2*(len(keepers)+unsure) > len(c.Peers))
+	return keepers, slices.Contains(keepers, own.PrimaryHost) && (!primary.IsFenced() || len(keepers)+unsure >= needed)
 }
 
 // mustSuspendAOF reports whether the AOF keeps growing although the primary refuses writes, and the volume is about to run out.

@@ -40,24 +40,25 @@ func TestAOFIsReplacedOnlyWhileAMajorityKeepsTheData(t *testing.T) {
 		change     func(*unit)
 		isReplaced bool
 	}{
-		"all have it":                {func(*unit) {}, true},
-		"all have suspended":         {func(u *unit) { suspend(&u.Redis, &u.others.Redis[0], &u.others.Redis[1]) }, true},
-		"the primary has suspended":  {func(u *unit) { suspend(&u.others.Redis[0]) }, true},
-		"another has suspended":      {func(u *unit) { suspend(&u.others.Redis[1]) }, true},
-		"another has missed writes":  {func(u *unit) { suspend(&u.others.Redis[1]); u.others.Redis[0].Guard = 1 }, false},
-		"the primary has no AOF":     {func(u *unit) { u.others.Redis[0].AOFEnabled = false }, false},
-		"only another has restarted": {func(u *unit) { suspend(&u.Redis); u.others.Redis[1].AOFEnabled = false }, false},
-		"there are two units":        {func(u *unit) { u.Cluster.Peers = []string{a, b} }, false},
-		"the data does not fit":      {func(u *unit) { u.Redis.DatasetMemory = 940 * mib; u.noteMeasurement(940) }, false},
-		"a rewrite fits":             {func(u *unit) { u.Volume.FreeBytes = 333 * mib }, false},
-		"a handover runs":            {func(u *unit) { u.others.Redis[0].IsHandingOver = true }, false},
-		"it is still eligible":       {func(u *unit) { u.Redis.Priority = config.Eligible }, false},
-		"it is not in sync":          {func(u *unit) { u.Redis.Link = topology.LinkDown }, false},
-		"another is down":            {func(u *unit) { u.others.Redis[1] = topology.Redis{Host: c} }, false},
-		"another is stopping":        {func(u *unit) { u.others.Redis[1].IsStopping = true }, false},
-		"another writes a new file":  {func(u *unit) { u.others.Redis[1].AOFRewriting = true }, false},
-		"another has no AOF":         {func(u *unit) { u.others.Redis[1].AOFEnabled = false }, false},
-		"the primary lacks writes":   {func(u *unit) { u.others.Redis[0].HasDiskError = true }, false},
+		"all have it":                   {func(*unit) {}, true},
+		"all have suspended":            {func(u *unit) { suspend(&u.Redis, &u.others.Redis[0], &u.others.Redis[1]) }, true},
+		"the primary has suspended":     {func(u *unit) { suspend(&u.others.Redis[0]) }, true},
+		"another has suspended":         {func(u *unit) { suspend(&u.others.Redis[1]) }, true},
+		"another has missed writes":     {func(u *unit) { suspend(&u.others.Redis[1]); u.others.Redis[0].Guard = 1 }, false},
+		"the primary has no AOF":        {func(u *unit) { u.others.Redis[0].AOFEnabled = false }, false},
+		"only another has restarted":    {func(u *unit) { suspend(&u.Redis); u.others.Redis[1].AOFEnabled = false }, false},
+		"there are two units":           {func(u *unit) { u.Cluster.Peers = []string{a, b} }, true},
+		"the primary of two has no AOF": {func(u *unit) { u.Cluster.Peers, u.others.Redis[0].AOFEnabled = []string{a, b}, false }, false},
+		"the data does not fit":         {func(u *unit) { u.Redis.DatasetMemory = 940 * mib; u.noteMeasurement(940) }, false},
+		"a rewrite fits":                {func(u *unit) { u.Volume.FreeBytes = 333 * mib }, false},
+		"a handover runs":               {func(u *unit) { u.others.Redis[0].IsHandingOver = true }, false},
+		"it is still eligible":          {func(u *unit) { u.Redis.Priority = config.Eligible }, false},
+		"it is not in sync":             {func(u *unit) { u.Redis.Link = topology.LinkDown }, false},
+		"another is down":               {func(u *unit) { u.others.Redis[1] = topology.Redis{Host: c} }, false},
+		"another is stopping":           {func(u *unit) { u.others.Redis[1].IsStopping = true }, false},
+		"another writes a new file":     {func(u *unit) { u.others.Redis[1].AOFRewriting = true }, false},
+		"another has no AOF":            {func(u *unit) { u.others.Redis[1].AOFEnabled = false }, false},
+		"the primary lacks writes":      {func(u *unit) { u.others.Redis[0].HasDiskError = true }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			u := fullOfHistory(t, b)
@@ -80,7 +81,7 @@ func TestRestartedReplicaReplacesItsAOFOnlyWhileThePrimaryKeepsTheData(t *testin
 		"the others are current":    {func(*unit, *topology.Redis, *topology.Redis) {}, []string{b, c}},
 		"both have restarted":       {func(_ *unit, _, other *topology.Redis) { other.AOFEnabled = false }, []string{b}},
 		"no unit is current":        {func(_ *unit, primary, other *topology.Redis) { primary.AOFEnabled, other.AOFEnabled = false, false }, nil},
-		"two units that are fenced": {func(u *unit, _, _ *topology.Redis) { u.Cluster.Peers = []string{a, b} }, nil},
+		"two units that are fenced": {func(u *unit, _, _ *topology.Redis) { u.Cluster.Peers = []string{a, b} }, []string{b}},
 		"two units that write on":   {func(u *unit, primary, _ *topology.Redis) { u.Cluster.Peers, primary.Guard = []string{a, b}, 0 }, []string{b}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -40,7 +40,7 @@ func (t *tick) supervisePrimary() (isReady bool) {
 	}
 	// A handover demotes the old primary itself, once it has redirected the clients.
 	isInCharge := (!r.IsHandingOver || m.restore.isActive || t.Quorum.IsWaiting) && t.keepsRole()
-	isReady = m.StandbyEpoch.IsReadOnly() || !r.IsFenced() && t.isPersisted()
+	isReady = m.StandbyEpoch.IsReadOnly() || !r.IsFenced() && (t.isPersisted() || t.servesDeletes())
 	if r.IsLocked {
 		t.again(soon)
 		return isReady

@@ -40,9 +40,11 @@ type rewriteMemory struct {
 	isShort, stopsGrowth, allowsAutoRewrites bool
 }
 
-// StopsGrowth reports whether a primary must refuse what adds data. On a full volume the fence does that, and unlike maxmemory it
-// admits transactions that only read.
-func (m Memory) StopsGrowth() bool { return m.volume.rewrite.stopsGrowth && !m.LacksVolume() }
+// StopsGrowth reports whether a primary must refuse what adds data. On a full volume the fence usually does that, and unlike
+// maxmemory it admits transactions that only read.
+func (m Memory) StopsGrowth() bool {
+	return m.volume.rewrite.stopsGrowth && !m.LacksVolume() || m.RefusesAllGrowth()
+}
 
 // AllowsAutoRewrites reports whether the volume has room for any rewrite that Redis may start by itself.
 func (m Memory) AllowsAutoRewrites() bool { return m.volume.rewrite.allowsAutoRewrites }
@@ -176,8 +178,10 @@ func (t *tick) isSizeInDoubt() bool {
 }
 
 // rewriteFits reports whether a new AOF of that size can be written without making the volume full, unless it is full already.
+// Then it must leave some of the rest, since files take whole blocks.
 func (t *tick) rewriteFits(size int64) bool {
-	return t.spareBeside(size) > 0 || t.Volume.FreeBytes < t.fullBelow() && t.rewriteFreesSpace(t.Volume.FileBytes, size)
+	v := t.Volume
+	return t.spareBeside(size) > 0 || v.FreeBytes < t.fullBelow() && t.rewriteFreesSpace(v.FileBytes, size+v.FreeBytes/8)
 }
 
 // rewriteFreesSpace reports whether a new AOF fits beside the old one, and is so much smaller that it is worth a fork. Less is

@@ -117,6 +117,7 @@ type Memory struct {
 	restore        restoreMemory
 	volume         volumeMemory
 	history        historyMemory
+	deletes        deletesMemory
 	oom            oomMemory
 	yield          yieldMemory
 }

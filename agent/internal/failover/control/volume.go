@@ -64,6 +64,7 @@ func (t *tick) watchVolume() {
 	t.watchRewrites()
 	t.removeSnapshot()
 	t.watchHistory()
+	t.watchDeletes()
 
 	room := v.FreeBytes - t.fullBelow()
 	switch {
@@ -134,7 +135,7 @@ func (t *tick) fullBelow() int64 {
 }
 
 func (t *tick) lacksVolume() bool {
-	return t.Volume.FreeBytes < t.fullBelow() || t.Cluster.Persists() && t.awaitsVolumeRetry()
+	return t.Volume.FreeBytes < t.fullBelow() || t.Cluster.Persists() && t.awaitsVolumeRetry() || t.Memory.deletes.areUnstored
 }
 
 // LacksVolume reports whether the volume was full or failing at the last decision.
