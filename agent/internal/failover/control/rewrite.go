@@ -17,9 +17,15 @@ const (
 )
 
 // sample is the size of the data on disk at one moment. The zero value describes an empty Redis.
-type sample struct{ diskBytes, memoryBytes, aofBytes int64 }
+type sample struct {
+	diskBytes, memoryBytes, aofBytes int64
+	deletedBytes                     int64 // the most by which the data in memory has been smaller since
+}
 
-func (s sample) scaledTo(memoryBytes int) int64 {
+func (s sample) scaledTo(memoryBytes int64) int64 {
+	if memoryBytes == s.memoryBytes {
+		return s.diskBytes
+	}
 	return int64(float64(s.diskBytes) * float64(memoryBytes) / float64(s.memoryBytes))
 }
 
@@ -96,7 +102,7 @@ func (t *tick) watchRewrites() {
 		if !isSettled {
 			t.again(urgent)
 		} else if t.since(m.measuredAt) >= minVolumeRetry {
-			m.pending, m.measuredAt = sample{0, int64(r.DatasetMemory), v.FileBytes}, t.now
+			m.pending, m.measuredAt = sample{memoryBytes: int64(r.DatasetMemory), aofBytes: v.FileBytes}, t.now
 			t.do(Action{Kind: MeasureData})
 		}
 	case r.AOFEnabled && v.FreeBytes < max(needed, v.FileBytes/2):
@@ -113,9 +119,9 @@ func (t *tick) takeSample() {
 	case r.SyncState() != topology.HasData: // Other data may follow.
 		m.sample, m.started, m.idleMemory, m.measuredAt = sample{}, sample{}, 0, time.Time{}
 	case v.BaseBytes != m.baseBytes && v.BaseBytes > 0 && m.idleMemory > 0:
-		m.sample, m.measuredAt = sample{v.BaseBytes, m.idleMemory, v.BaseBytes}, time.Time{}
+		m.sample, m.measuredAt = sample{v.BaseBytes, m.idleMemory, v.BaseBytes, 0}, time.Time{}
 	case v.MeasuredBytes > 0 && !m.measuredAt.IsZero():
-		m.sample, m.measuredAt = sample{v.MeasuredBytes, m.pending.memoryBytes, m.pending.aofBytes}, time.Time{}
+		m.sample, m.measuredAt = sample{v.MeasuredBytes, m.pending.memoryBytes, m.pending.aofBytes, 0}, time.Time{}
 		m.retryPause = 0
 	case v.HasFailedMeasurement:
 		m.retryPause = nextVolumeRetry(m.retryPause)
@@ -123,6 +129,7 @@ func (t *tick) takeSample() {
 	case m.started != sample{} && r.HasCompleteAOF() && r.LastAOFRewrite == topology.WriteFailed:
 		m.sample = sample{} // It may have been wrong.
 	}
+	m.sample.deletedBytes = max(m.sample.deletedBytes, m.sample.memoryBytes-int64(r.DatasetMemory))
 	if m.baseBytes = v.BaseBytes; r.SyncState() == topology.HasData && !r.AOFRewriting {
 		m.idleMemory, m.started = int64(r.DatasetMemory), sample{}
 	}
@@ -132,13 +139,12 @@ func (t *tick) takeSample() {
 func (t *tick) dataBytes() int64 { return t.dataBytesBy(t.Memory.volume.rewrite.sample) }
 
 func (t *tick) dataBytesBy(s sample) int64 {
-	grown := int64(t.Redis.DatasetMemory) - s.memoryBytes
-	if grown < 0 {
-		return s.scaledTo(t.Redis.DatasetMemory)
-	} else if t.Redis.AOFEnabled {
+	kept := min(s.memoryBytes-s.deletedBytes, int64(t.Redis.DatasetMemory))
+	grown := int64(t.Redis.DatasetMemory) - kept
+	if t.Redis.AOFEnabled {
 		grown = min(grown, max(0, t.Volume.FileBytes-s.aofBytes))
 	}
-	return s.diskBytes + grown
+	return s.scaledTo(kept) + grown
 }
 
 // likelyBytes is like dataBytes, if what has been added compresses as well as the sample. No rewrite relies on that.
@@ -147,7 +153,7 @@ func (t *tick) likelyBytes() int64 {
 	if s.memoryBytes == 0 {
 		return t.dataBytes()
 	}
-	return min(t.dataBytes(), s.scaledTo(t.Redis.DatasetMemory))
+	return min(t.dataBytes(), s.scaledTo(int64(t.Redis.DatasetMemory)))
 }
 
 // mostDataBytes returns how large a file with the data of another unit can be.

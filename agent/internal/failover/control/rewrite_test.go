@@ -17,7 +17,7 @@ func (u *unit) hold(dataMiB, aofMiB int) {
 
 // noteMeasurement makes the present data known to take that much on disk.
 func (u *unit) noteMeasurement(diskMiB int64) {
-	u.memory.volume.rewrite.sample = sample{diskMiB * mib, int64(u.Redis.DatasetMemory), u.Volume.FileBytes}
+	u.memory.volume.rewrite.sample = sample{diskMiB * mib, int64(u.Redis.DatasetMemory), u.Volume.FileBytes, 0}
 }
 
 // withData returns a unit whose data is known not to compress.
@@ -128,6 +128,15 @@ func TestDataThatCompressesIsSlowedBeforeItOutgrowsItsRewrite(t *testing.T) {
 	u.noteMeasurement(250)
 	u.hold(1070, 680)
 	u.expect(SlowWrites, MeasureData)
+}
+
+func TestDataThatReplacesDeletedDataCountsAsIfItDidNotCompress(t *testing.T) {
+	u := withData(t, a, 400, 100)
+	u.noteMeasurement(100)
+	u.hold(0, 110)
+	u.expect()
+	u.hold(500, 610)
+	u.expect(MeasureData)
 }
 
 func TestFailedRewriteDiscardsTheSample(t *testing.T) {
