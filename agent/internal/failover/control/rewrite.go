@@ -42,6 +42,7 @@ type rewriteMemory struct {
 	rewritingAt time.Time     // when a rewrite was last running or about to start
 	pause       time.Duration // before the next rewrite, if the last one has not freed the space
 	stoppedAt   time.Time     // when growth was last stopped
+	slowedAt    time.Time     // when writes were last slowed
 
 	isShort, stopsGrowth, allowsAutoRewrites bool
 }
@@ -257,7 +258,11 @@ func (t *tick) isRoomTight(size int64) bool {
 
 func (t *tick) slowWritesIf(isTight bool) {
 	if isTight && !t.Memory.StopsGrowth() && !t.lacksVolume() && !t.Memory.StandbyEpoch.IsReadOnly() {
-		t.wait("volume: writes are slowed, so that the rewrite fits")
+		m := &t.Memory.volume.rewrite
+		if t.since(m.slowedAt) >= minVolumeRetry {
+			t.emit(Action{Kind: Log}.info("volume: writes are slowed, so that the rewrite fits"))
+		}
+		m.slowedAt = t.now
 		t.emit(Action{Kind: SlowWrites})
 		t.again(urgent)
 	}
