@@ -41,8 +41,10 @@ var (
 			u.redis.log()
 		}},
 		{"volume is lost", step, func(u *unit, d time.Duration) {
-			// The guarantees need a majority of the volumes.
-			isCopied := slices.ContainsFunc(u.plannedUnits(), func(other *unit) bool { return other != u && other.volume.aof != nil })
+			// The guarantees need a majority of the volumes, and a scale-down that has ended the election has removed one already.
+			isCopied := slices.ContainsFunc(u.plannedUnits(), func(other *unit) bool {
+				return other != u && other.volume.aof != nil && (u.activation != "" || other.volume.aof.includes(u.confirmed))
+			})
 			if u.replacePod(d); isCopied && !u.hasLostVolume {
 				u.volume, u.hasLostVolume = volume{}, true
 			}
