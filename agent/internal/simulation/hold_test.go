@@ -106,7 +106,14 @@ func TestScriptsOfTheHold(t *testing.T) {
 			w.untilStage(reconfiguring).isolate(20 * second)
 			w.settle(30*second, 0)
 		}},
-		{"a stalled Sentinel goes on after the old primary has resumed", three, func(w *world, a, b, c *unit) {
+		{"a stalled Sentinel continues after the primary has restarted", three, func(w *world, a, b, c *unit) {
+			a.isolate(7 * second)
+			leader := w.untilStage(selecting)
+			leader.frozenUntil = leader.lasting(24 * second)
+			a.replacePod(2 * second)
+			w.settle(40*second, untilFenced)
+		}},
+		{"a stalled Sentinel continues after the old primary has resumed", three, func(w *world, a, b, c *unit) {
 			kill := a.handOver(a, b.host)
 			w.untilStage(selecting).stallSentinel(15 * second)
 			kill()

@@ -90,7 +90,16 @@ func TestScriptsOfTheLastResort(t *testing.T) {
 			c.redis.upstream, c.redis.retryAt, c.redis.priority = nil, w.now+time.Minute, config.NotEligible
 			w.runFor(40 * second)
 			promotes(w, a, c)
-			w.require(w.hasSeen("promotion: the age of a broken link is reset, since Sentinel would accept only older data"), "Sentinel would have refused it")
+			w.require(w.hasSeen("promotion: the age of a broken link is reset, since Sentinel would refuse the replica"), "Sentinel would have refused it")
+		}},
+		{"a replica whose link broke long ago replaces a primary that has come back empty", three, func(w *world, a, b, c *unit) {
+			for _, u := range w.replicas() {
+				u.redis.upstream, u.redis.retryAt, u.redis.priority = nil, w.now+45*second, config.NotEligible
+			}
+			w.runFor(40 * second)
+			a.replacePod(0)
+			a.volume, w.hasLostVolume = volume{}, true
+			w.settle(reviveAfter+30*second, anyLoss)
 		}},
 		{"by default, restarted replicas wait for the primary", withQuorum, func(w *world, a, b, c *unit) {
 			b.replacePod(2 * second)

@@ -118,8 +118,8 @@ func (t *tick) checkPartition() bool {
 	return t.isPartitioned(own, c.DownAfterMS/2)
 }
 
-// checkStalledFailover reports whether a Sentinel that was silent when the fence was lowered is back, and still fails over. It goes
-// on however late, but only after its TILT period.
+// checkStalledFailover reports whether a Sentinel that was silent when the fence was lowered is back, and still fails over. It
+// continues however late, but only after its TILT period.
 func (t *tick) checkStalledFailover() bool {
 	m := &t.Memory.primary
 	if m.unheardAt.IsZero() || t.Redis.IsFenced() || t.since(m.unheardAt) < time.Second {
@@ -177,7 +177,7 @@ func (t *tick) checkSentinels(peers *topology.Survey) Reasons {
 	upFor := min(peers.Began.Sub(t.Process.Started), peers.Began.Sub(m.doubtedAt))
 	standing := acceptanceOf(t.Cluster, peers.Sentinels, int(upFor.Milliseconds()))
 	reachedFor := m.reached.measure(standing != unreached, t.now)
-	if t.lacksSentinel(peers) && (t.Redis.Guard == config.FailoverGuard || !m.abandonedAt.IsZero()) {
+	if t.lacksSentinel(peers) {
 		m.unheardAt = t.now
 	}
 	switch {

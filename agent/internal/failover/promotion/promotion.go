@@ -37,11 +37,13 @@ func Allow(ctx context.Context, c *config.Cluster, r Request) error {
 	}
 	best := found.peers.RedisAt(found.ranking[0].Host)
 	redis := node.RedisAt(c, best.Host)
-	if found.acceptsOnlyOlderData() {
+	// While the primary's volume may return, Sentinel's refusal of a replica that is far behind is a reason to wait.
+	isLost := !c.Persists() || !c.IsUnit(r.Primary) || slices.Contains(r.Sentinels, r.Primary)
+	if found.peers.MayRefuse(best.Host) && (isLost || found.acceptsOlderData()) {
 		if err := redis.ForgetLink(ctx, best.PrimaryHost, best.PrimaryPort); err != nil {
 			return err
 		}
-		slog.Info("promotion: the age of a broken link is reset, since Sentinel would accept only older data", "replica", best.Host)
+		slog.Info("promotion: the age of a broken link is reset, since Sentinel would refuse the replica", "replica", best.Host)
 	}
 	return redis.SetPriority(ctx, config.Eligible)
 }
@@ -108,11 +110,11 @@ func choose(r Request, peers *topology.Survey, now time.Time) (choice, error) {
 	return choice{peers, ranking, executors}, nil
 }
 
-// acceptsOnlyOlderData reports whether Sentinel may refuse the best candidate, but not a worse one with data. It accepts any
-// replica that has restarted, because that reports no age for its link.
-func (c choice) acceptsOnlyOlderData() bool {
+// acceptsOlderData reports whether Sentinel would accept a worse candidate with data. It accepts any replica that has restarted,
+// because that reports no age for its link.
+func (c choice) acceptsOlderData() bool {
 	isAccepted := func(each topology.Ranked) bool { return !each.HasLostData && !c.peers.MayRefuse(each.Host) }
-	return c.peers.MayRefuse(c.ranking[0].Host) && slices.ContainsFunc(c.ranking[1:], isAccepted)
+	return slices.ContainsFunc(c.ranking[1:], isAccepted)
 }
 
 // readySentinel returns the first executor that is ready, and may promote the best candidate.

@@ -110,7 +110,7 @@ func TestBestCandidateWhoseLinkBrokeLongAgo(t *testing.T) {
 		request, peers := lostPrimary()
 		peers.Sentinels[0].PongAgeMS, peers.Sentinels[1].PongAgeMS, peers.Redis[0].SilentSeconds = 300_000, 300_000, 600
 		test.change(&peers.Redis[0], &peers.Redis[1])
-		if found, err := choose(request, peers, now); err != nil || found.acceptsOnlyOlderData() != test.resets || len(found.peers.Rivals(found.ranking)) > 0 {
+		if found, err := choose(request, peers, now); err != nil || (found.peers.MayRefuse(found.ranking[0].Host) && found.acceptsOlderData()) != test.resets || len(found.peers.Rivals(found.ranking)) > 0 {
 			t.Errorf("%s: %v, %v", name, found.ranking, err)
 		}
 	}
