@@ -204,6 +204,15 @@ func TestScriptsOfElections(t *testing.T) {
 			w.settle(60*second, step)
 			w.require(w.hasSeen("quorum: a Sentinel was asked to promote another unit in place of this one"), "it is promoted")
 		}},
+		{"only the Sentinels of departing units know the one with the writes", withQuorum, func(w *world, a, b, c *unit) {
+			b.frozenUntil = b.lasting(16 * second)
+			w.runFor(2 * second)
+			a.replacePod(5 * second)
+			a.volume, w.hasLostVolume = volume{}, true
+			w.runFor(1800 * ms)
+			w.scale(1)
+			w.settle(reviveAfter+60*second, step)
+		}},
 		{"the primary is cut off as it starts the first generation", two, func(w *world, a, b, c *unit) {
 			w.addThirdUnit()
 			w.settle(30*second, 0)

@@ -131,6 +131,16 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			w.require(!w.runUntil(30*second, refuses), "and after it")
 			w.settle(60*second, 0)
 		}},
+		{"a restarted primary that stops does not offer a replica whose link only looks up", two, func(w *world, a, b, c *unit) {
+			w.copyTime = 3 * second
+			b.lag(10 * second)
+			w.runFor(400 * ms)
+			a.replacePod(3 * second)
+			w.until(func() bool { return a.redis != nil && a.redis.isLoading() })
+			w.runFor(600 * ms)
+			a.stopPod()
+			w.settle(60*second, 0)
+		}},
 		{"a fenced primary waits for the departing unit that may have replaced it", two, func(w *world, a, b, c *unit) {
 			a.volume.fullUntil = a.lasting(4 * second)
 			a.redis.log()

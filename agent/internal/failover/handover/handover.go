@@ -262,7 +262,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 func (h *Handover) offerTarget(ctx context.Context, target string) error {
 	end, err := h.redis.Info(ctx, node.Replication)
 	if err == nil {
-		err = poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error { return h.checkPromotable(ctx, target, h.source, end.Offset) })
+		err = poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error { return h.checkPromotable(ctx, target, h.source, end.Stream) })
 	}
 	if err != nil {
 		return err
@@ -547,7 +547,7 @@ func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primar
 	}
 	poll.Each(hosts, func(host string) {
 		err := poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error {
-			if err := h.checkPromotable(ctx, host, primary, end.Offset); err != nil {
+			if err := h.checkPromotable(ctx, host, primary, end.Stream); err != nil {
 				return err
 			} else if primary != h.source && node.RedisAt(h.cluster, primary).IsLocked(ctx) {
 				return fmt.Errorf("the handover lock of %s is held", config.ShortName(primary))
@@ -558,15 +558,16 @@ func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primar
 	})
 }
 
-// checkPromotable returns an error unless the replica on host has the writes of primary up to offset, also on its volume.
-func (h *Handover) checkPromotable(ctx context.Context, host, primary string, offset int) error {
+// checkPromotable returns an error unless the replica on host has the writes of primary up to end, also on its volume. Its link
+// may still look up although the primary has restarted, with a new replication ID.
+func (h *Handover) checkPromotable(ctx context.Context, host, primary string, end topology.Stream) error {
 	info, err := node.RedisAt(h.cluster, host).Observe(ctx)
 	switch {
 	case err != nil:
 		return err
-	case !info.IsInSyncWith(primary):
+	case !info.IsInSyncWith(primary), end.ReplID != "" && end.ReplID != info.Stream.ReplID:
 		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
-	case !control.HasCaughtUp(&info.Info, int64(offset), h.cluster.StandbyEpoch):
+	case !control.HasCaughtUp(&info.Info, end.Offset, h.cluster.StandbyEpoch):
 		return errors.New("it is still catching up")
 	case !info.HasDataOnVolume(h.cluster):
 		return errors.New("its append-only file lacks data")

@@ -206,7 +206,7 @@ func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
 	group.Go(func() { o.disconnectClients(brief) })
 	poll.Each(replicas, func(host string) {
 		// The primary lists a replica as online just before that has applied the backlog.
-		isPromotable := func() bool { return o.checkPromotable(brief, host, o.target.Host, seen.Offset) == nil }
+		isPromotable := func() bool { return o.checkPromotable(brief, host, o.target.Host, seen.Stream) == nil }
 		if o.cluster.HasGuard() && slices.Contains(online, host) && poll.Until(o.cluster.Pause()/8, poll.Fast, isPromotable) {
 			o.failures.Record(node.RedisAt(o.cluster, host).SetPriority(brief, config.Eligible), notEligibleYet, "replica", host)
 		}

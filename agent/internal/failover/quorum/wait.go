@@ -49,7 +49,7 @@ func (k *task) awaitQuorum(ctx context.Context, all responses) error {
 	if !control.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
 		return nil
 	}
-	return failOverTo(ctx, c, successor, sentinels)
+	return failOverTo(ctx, c, successor)
 }
 
 const backlogTTLSetting = "repl-backlog-ttl"
@@ -80,7 +80,7 @@ func (k *task) restoreBacklogTTL(ctx context.Context) error {
 
 // failOverTo makes Sentinel promote successor, by setting replica-priority to 0 on all other replicas. It holds the handover lock
 // meanwhile, so that the agents of those replicas do not change the priority back.
-func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentinels []topology.Sentinel) error {
+func failOverTo(ctx context.Context, c *config.Cluster, successor string) error {
 	own := node.LocalRedis(c)
 	release, err := own.LockHandover(ctx, config.WithdrawalName)
 	if err != nil {
@@ -97,9 +97,10 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 	})
 	// Wait until a Sentinel has refreshed the successor's INFO. One with a new volume may not know a departing successor at all.
 	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
-		for _, each := range node.QuerySentinels(ctx, c, control.Executors(c.Host, c.Peers, sentinels)) {
-			if each.IsSteady(c.Host) && topology.PromotesOnly(c, each, successor) {
-				return node.SentinelAt(c, each.Host).FailOver(ctx)
+		peers := topology.Survey{Sentinels: node.QuerySentinels(ctx, c, c.PeersAndLeaving())}
+		for _, host := range control.Executors(c.Host, c.PeersAndLeaving(), peers.Sentinels) {
+			if each := peers.SentinelAt(host); each.IsSteady(c.Host) && topology.PromotesOnly(c, each, successor) {
+				return node.SentinelAt(c, host).FailOver(ctx)
 			}
 		}
 		return fmt.Errorf("no Sentinel reports %s as the only eligible replica", config.ShortName(successor))
