@@ -41,6 +41,7 @@ parts:
     # Install wheels: building from source would need compilers and unpinned build tools.
     charm-binary-python-packages:
       - annotated-types
+      - anyio
       - async-timeout
       - boto3
       - botocore
@@ -48,8 +49,19 @@ parts:
       - charmlibs-interfaces-tls-certificates
       - cronsim
       - cryptography
+      - exceptiongroup
+      - h11
+      - h2
+      - hpack
+      - httpcore2
+      - httpx2
+      - httpx2-jsfetch
+      - hyperframe
+      - idna
       - jinja2
       - jmespath
+      - lightkube
+      - lightkube-models
       - markupsafe
       - msgspec
       - object-storage-charmlib
@@ -68,11 +80,13 @@ parts:
       - s3transfer
       - six
       - tenacity
+      - truststore
       - typing-extensions
       - typing-inspection
       - tzdata
       - urllib3
       - websocket-client
+      - wsproto
     # Juju unpacks and syncs each file whenever a pod starts, so the charm ships few files, precompiled.
     # The bytecode is hash-based, because unpacking resets the modification times.
     override-build: |
@@ -94,6 +108,9 @@ parts:
       rm -rf cffi pycparser websocket/tests _yaml markupsafe/_speedups.c
       rm -rf ops/lib ops/testing.py ops/_private/harness.py cryptography/fernet.py cryptography/hazmat/primitives/twofactor
       rm -rf boto3/data boto3/examples botocore/cacert.pem dateutil/zoneinfo tzdata urllib3/contrib/emscripten
+      # Of the Kubernetes API groups, keep those that the charm or lightkube itself imports.
+      find lightkube/models lightkube/resources -regextype posix-extended -regex ".*_v[0-9].*" \
+        ! -regex ".*/(apiextensions|apps|authentication|autoscaling|core|meta|policy)_v1.py" -delete
       # Of botocore's descriptions of services, keep what an S3 client reads. It reads them from a folder.
       find botocore/data -mindepth 1 -maxdepth 1 -type d ! -name s3 -exec rm -r {} +
       rm botocore/data/s3/*/examples-* botocore/data/s3/*/paginators-* botocore/data/s3/*/waiters-*
@@ -120,6 +137,8 @@ parts:
       mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 msgspec object_storage opentelemetry ops \
         pydantic redis tenacity typing_extensions.pyc typing_inspection websocket yaml packages
       mv boto3 botocore dateutil jmespath s3transfer urllib3 packages
+      mv anyio h11 h2 hpack httpcore2 httpx2 hyperframe idna lightkube truststore wsproto packages
+      [ ! -e exceptiongroup ] || mv exceptiongroup packages
       [ ! -e six.pyc ] || mv six.pyc packages
       mkdir -p botocore cryptography/hazmat/bindings msgspec ops yaml
       echo "charmcraft detects the framework by this folder. The package is in packages.zip." >ops/README

@@ -173,14 +173,14 @@ func promoteStandby(ctx context.Context, c *config.Cluster, arguments []string) 
 
 // helpersStatus is the status that root writes in the container "sentinel".
 type helpersStatus struct {
-	Service     service.Status     `json:"service,omitzero"`
+	Service     service.Report     `json:"service,omitzero"`
 	Maintenance maintenance.Report `json:"maintenance,omitzero"`
 }
 
 func runKubernetesControllers(ctx context.Context, c *config.Cluster) error {
 	const file status.File[helpersStatus] = config.HelpersStatus
 	go maintenance.Run(ctx, c, func(found maintenance.Report) { file.Update(func(s *helpersStatus) { s.Maintenance = found }) })
-	return service.Run(ctx, c, quorum.StandingOf, func(found service.Status) { file.Update(func(s *helpersStatus) { s.Service = found }) })
+	return service.Run(ctx, c, quorum.StandingOf, func(found service.Report) { file.Update(func(s *helpersStatus) { s.Service = found }) })
 }
 
 func showRefresh(ctx context.Context, c *config.Cluster, _ []string) error {

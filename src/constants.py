@@ -37,7 +37,10 @@ REPLICAS_HOST_KEY = "replicas-service"
 """The hostname of the Kubernetes Service that routes to the replicas; empty if there is none."""
 EXPOSURE_KEY = "exposure"
 """In the application databag, the state of external access (``ExposureRecord``). In a unit
-databag, a flag that says that the unit's pod agent may create external Services."""
+databag, a flag that says that the unit's pod agent may create external Services, as that of the
+previous charm version does."""
+OBJECTS_KEY = "kubernetes"
+"""What the leader has found in Kubernetes, for statuses and addresses (``ObjectsRecord``)."""
 STANDBY_EPOCH_KEY = "term"
 """The standby epoch, which increases each time the application switches between writable and
 read-only standby. Defaults to 0. See docs/contribute/design/standby-protocol.md."""
@@ -281,7 +284,25 @@ STANDBY_USER = "charmed-follower"
 """The Redis user that standby applications log in as to replicate. From this name, a standby can
 also tell that its source runs this charm."""
 
+# Kubernetes.
+SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+STAGE_LABEL, UNJOINED_STAGES = "redis-k8s/stage", "no-data synced"
+"""The pod agent's label, and its values for a pod that could not take over."""
+OWN_ANNOTATIONS = "redis-k8s/annotations"
+"""This annotation marks an external Service as the charm's, and lists those from the options."""
+RESTART_REQUEST = "redis-k8s/restart-pods-before"
+"""An annotation of the StatefulSet: the pod agents replace all pods if one predates its time."""
+PLAIN_SUFFIX = "-replicas-plain"
+"""Follows the application's name in that of the replicas' Service for PLAIN_PORT."""
+DETAIL_LENGTH = 400
+"""How much of a message of Kubernetes is kept."""
+
 # Time budgets.
+KUBERNETES_READ_LIMIT_S = 3.0
+KUBERNETES_WRITE_LIMIT_S = 12.0
+"""Kubernetes may wait 10 s for Juju's admission webhook, and drops an abandoned change."""
+KUBERNETES_POLL_S = 0.1
+"""How often a hook that waits for Kubernetes checks that no failover needs the charm."""
 HOOK_BUDGET_S = 5.0
 ANSWER_BUDGET_S = 1.0
 """Total time for querying all hosts, which happens in parallel."""

@@ -594,6 +594,7 @@ PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in
 WHY_NO_PASSWORDS = "Juju did not return the passwords"
 WHY_NO_CERTIFICATE_FILES = "Juju did not return the certificate files"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"
+WHY_OBJECTS = "an object in Kubernetes is not as wanted yet"
 WHY_NO_KUBERNETES = "the primary Service does not route to the primary yet"
 WHY_VOLUME_UNREAD = "the data on the volume has not been inspected yet"
 WHY_CHANGED = "the state of the servers has changed during the hook"

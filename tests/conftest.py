@@ -4,6 +4,7 @@
 """Order, parallelism and time limits of all test runs."""
 
 import gc
+import os
 import statistics
 import subprocess
 import sys
@@ -22,6 +23,8 @@ from tests.timing import Barrier, needs_real_timing
 
 # Hide the tracing extra from ops: no test collects traces, and importing it is slow.
 sys.modules["ops_tracing"] = None  # type: ignore[assignment]
+# A test that runs in a pod must not find that pod's cluster.
+os.environ.pop("KUBERNETES_SERVICE_HOST", None)
 
 pytest.register_assert_rewrite(
     "tests.functional.helpers",

@@ -126,11 +126,14 @@ class StatefulSets:
     def _make(self, name: str, namespace: str, labels: Mapping[str, str]) -> None:
         spec = {
             "selector": {"matchLabels": {NAME_LABEL: name}},
+            "template": {},
             "serviceName": f"{name}-endpoints",
             "podManagementPolicy": "Parallel",
             "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}},
         }
-        self._objects.make("statefulsets", namespace, name, labels, spec=spec)
+        self._objects.make(
+            "statefulsets", namespace, name, labels, spec=spec, status={"replicas": 0}
+        )
 
     def drop(self, name: str) -> None:
         """Delete a StatefulSet and its dependents."""

@@ -43,11 +43,11 @@ class Kubelet:
         self._host.call_later(CHECK_FAILURE_S, self._host.cluster.schedule_routing)
 
     def container_statuses(self) -> list[Object]:
-        """Return the pod's ``containerStatuses``; only the charm container's has ``ready``."""
+        """Return the pod's ``containerStatuses``; only the charm container has a probe."""
         is_ready = self._state.ready or time.monotonic() < self._checked_at
         return [
             {"name": name, "state": {"running": {"startedAt": at}}}
-            | ({"ready": is_ready} if name == "charm" else {})
+            | {"ready": is_ready or name != "charm", "image": "", "imageID": "", "restartCount": 0}
             for name, at in self._started.items()
         ]
 

@@ -20,6 +20,7 @@ from core.parsers.options import Options
 from core.state import ClusterState
 from core.steps import RelationView, Step
 from core.values.base import Value
+from core.values.exposure import ExternalReport
 from core.values.pod import Image
 from core.values.server_setup import CheckResult
 from workload.agent import PodAgent
@@ -80,6 +81,7 @@ class Hook:
     credentials_written: Credentials | None = None
     failed_handover: FailedHandover | None = None
     refused: str | None = None
+    external_report: ExternalReport | None = None
 
     def __init__(self, charm: ops.CharmBase, memory: Memory):
         self.charm, self.model = charm, charm.model

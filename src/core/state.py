@@ -20,7 +20,7 @@ from core.values.base import Hidden, Value, replace
 from core.values.exposure import ExposureView
 from core.values.failover_quorum import QuorumView
 from core.values.foreign_data import ForeignDataView
-from core.values.maintenance import MaintenanceView
+from core.values.maintenance import MaintenanceView, ObjectsRecord
 from core.values.nodes import Logins, Progress, RedisView, SentinelView
 from core.values.observability import DashboardsView, LogsView, MetricsView
 from core.values.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
@@ -219,6 +219,7 @@ class ClusterState(Value):
     restore_tests: RestoreTestsView = RestoreTestsView()
     rollout: RolloutView = RolloutView()
     maintenance: MaintenanceView = MaintenanceView()
+    objects: ObjectsRecord = ObjectsRecord()
     standby: StandbyView = StandbyView()
     failover_quorum: QuorumView = QuorumView()
 

@@ -33,7 +33,7 @@ def _availability(state: ClusterState) -> Iterator[str]:
         yield note
     if state.maintenance.is_forbidden:
         yield messages.ADVISE_TRUST.format(app=state.app)
-    elif name := state.maintenance.other_budget:
+    elif name := state.objects.other_budget:
         yield messages.ADVISE_BUDGET.format(name=name)
 
 

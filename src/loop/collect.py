@@ -25,6 +25,7 @@ from core.triggers import Overview, Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.base import replace
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView, UnsafeFailover
+from core.values.maintenance import ObjectsRecord
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
 from decisions.cluster import failover, failover_quorum
@@ -121,7 +122,8 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
     state = replace(
         state,
         clients=collect_relations.clients_view(hook, state),
-        exposure=hook.peers.exposure(),
+        exposure=replace(hook.peers.exposure(), report=hook.external_report),
+        objects=ObjectsRecord.decode(hook.peers.app_data(c.OBJECTS_KEY)),
         metrics=observability.metrics_view(hook),
         logs=observability.logs_view(hook),
         dashboards=observability.dashboards_view(hook),

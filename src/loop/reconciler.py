@@ -26,9 +26,11 @@ from core.steps import LOCAL_REASONS, Handover, Requeue, SentinelFailover, SetRe
 from core.triggers import Routine, Switchover, Trigger
 from core.values.base import Value, replace
 from decisions import plan
+from decisions.clients import external_access
 from decisions.cluster import redundancy
 from decisions.cluster.failover import is_needed, may_yet_hand_over
 from decisions.health import needs_all_hosts, primary_of
+from decisions.kubernetes import turn
 from decisions.settings import redis_config
 from errors import (
     AdapterError,
@@ -282,6 +284,8 @@ def execute(hook: Hook, step: Step, state: ClusterState) -> None:
 def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     """Run ``collect``, ``plan.DECISIONS`` and ``EXECUTORS`` in a loop; return the last state."""
     decision = run(HookDriver(hook), trigger)
+    if turn.is_needed(decision.state) and not hook.has_shut_down:
+        decision = _with_kubernetes(hook, decision)
     if decision.reasons and not decision.state.is_pod_stopping:
         schedule_hook(hook, decision.reasons, decision.state)
     hook.memory.given = redis_config.applied(decision.state)
@@ -294,6 +298,25 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
         _watch_copies(hook, state)
         hook.sentinel_agent.wake.watch_peers(bool(decision.reasons) or depends_on_peers(state))
     return state
+
+
+def _with_kubernetes(hook: Hook, decision: Decision) -> Decision:
+    """Reconcile the Kubernetes objects, and then take the steps that have waited for them."""
+    state, is_unfinished = decision.state, True
+    is_awaited = decision.outcome is Outcome.END_AFTER_STEPS
+    if not (is_awaited or turn.yields_to_failover(state, hook.first_state or state)):
+        # Imported lazily: lightkube takes longer to load than the rest of the charm.
+        from loop import kubernetes
+
+        with tracer.start_as_current_span("kubernetes"):
+            seen, is_unfinished = kubernetes.reconcile(hook, state)
+        if plan.next_steps(seen) == plan.next_steps(state):
+            decision = replace(decision, state=seen)
+        else:
+            decision = run(HookDriver(hook), state.trigger)
+            is_unfinished |= external_access.lacks_report(decision.state)
+    reasons = (messages.WHY_OBJECTS,) if is_unfinished else ()
+    return replace(decision, reasons=decision.reasons + reasons)
 
 
 def depends_on_peers(state: ClusterState) -> bool:

@@ -148,10 +148,8 @@ class HelpersStatus(Value):
 def helpers_status(text: str) -> HelpersStatus:
     found = decode(text or "{}", _StatusFile)
     service = _section(found.service, ServiceView) or ServiceView()
-    if external := service.external:
-        external = replace(external, error=external.error[:_REASON_LIMIT])
     view = _section(found.maintenance, MaintenanceView) or MaintenanceView()
-    return HelpersStatus(replace(service, external=external), _with_short_details(view))
+    return HelpersStatus(service, _with_short_details(view))
 
 
 def _with_short_details(view: MaintenanceView) -> MaintenanceView:

@@ -22,7 +22,6 @@ from core.values.access import PLAIN, ClientAuth, Mode, ServedCertificate, diges
 from core.values.base import replace
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
-from decisions.clients import external_access
 from decisions.data import standby
 from decisions.monitoring.logs_and_dashboards import SendLogs
 from decisions.security import mutual_tls, tls_rollout
@@ -79,8 +78,7 @@ def fingerprint(state: ClusterState) -> str:
         transport = (*transport, tls_rollout.node_bundle(state), _client_certificate(state))
     if state.plain_port:
         transport = (*transport, state.plain_port)
-    external = external_access.services(state)
-    return _seal(state, repr((parts, passwords, transport, external)))
+    return _seal(state, repr((parts, passwords, transport)))
 
 
 def owner_mark(state: ClusterState) -> str:
@@ -272,7 +270,6 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "pauseAfter": state.config.pause_after,
         "downAfterMS": state.config.down_after_ms,
         "sentinel": _files_of(tls_rollout.sentinel_tls(state) or PLAIN),
-        "external": to_builtins(external_access.services(state)),
         "metrics": _without_none(exporter),
         "maxMemory": {
             "bytes": sizing.maxmemory_bytes(state, image.memory_bytes),
@@ -285,7 +282,6 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "clientMemoryOverrides": redis_config.client_memory_overrides(state) or None,
         "memoryBytes": state.config.memory_bytes or None,
         "millicores": state.config.millicores or None,
-        "volumeBytes": state.config.volume_bytes or None,
     }
     return json.dumps(_without_none(cluster), indent=2)
 

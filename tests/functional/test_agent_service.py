@@ -9,18 +9,14 @@ import json
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
 
 import pytest
-from msgspec.structs import replace
 
 import constants as c
-from core.values.exposure import ExposureRecord, ExposureView, ExternalReport
 from core.values.pod import ServiceView
-from decisions.clients import external_access
 from lab.kubernetes.api import Api
 from lab.kubernetes.ca import make_ca, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
@@ -43,7 +39,7 @@ APP, NAMESPACE, ADDRESS = "redis-k8s", "demo", "127.0.0.1"
 HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))
 ADDRESSES = {host: f"{BLOCK}.{31 + number}" for number, host in enumerate(HOSTS)}
 OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": APP, "uid": "1-2"}
-PRIMARY, REPLICAS = f"{APP}-primary-external", f"{APP}-replicas-external"
+PRIMARY = f"{APP}-primary-external"
 POD_NAME = "statefulset.kubernetes.io/pod-name"
 AT_REST = {NAME_LABEL: APP, "role": "primary"}
 NARROWED = {NAME_LABEL: APP, POD_NAME: f"{APP}-0"}
@@ -175,43 +171,6 @@ class Server:
     def wait_for_error(self) -> dict:
         wait_until(lambda: bool(self.report.get("error")), "an error is reported")
         return self.report
-
-    def expose(self, kind: str, **fields: Any) -> None:
-        """Request external Services of a type, as the leader does; "" turns them off."""
-        exposure = ExposureView(ExposureRecord(kind, is_closing=not kind, **fields))
-        self.node.write_files(is_leader=True, exposure=exposure)
-        self.wanted = external_access.services(
-            replace(self.node.state, is_leader=True, exposure=exposure)
-        )
-
-    def wait_for_external(self, predicate: Callable[[ExternalReport], object]) -> ExternalReport:
-        """Wait until the report for the last ``expose`` satisfies the predicate, and return it."""
-        found: list[ExternalReport | None] = [None]
-
-        def is_reported() -> bool:
-            found[0] = report = self.view.external
-            return bool(
-                report and self.wanted and report.id == self.wanted.id and predicate(report)
-            )
-
-        wait_until(is_reported, "the report on external Services is as expected")
-        assert found[0]
-        return found[0]
-
-    def close_external(self) -> ExternalReport:
-        self.expose("")
-        return self.wait_for_external(lambda report: report.is_closed)
-
-    def schedule(self, number: int, internal: str, external: str = "") -> None:
-        """Schedule a pod on a new Kubernetes node with the given addresses."""
-        addresses = [{"type": "InternalIP", "address": internal}]
-        addresses += [{"type": "ExternalIP", "address": external}] if external else []
-        self.objects.make("nodes", "", f"n{number}", {}, spec={}, status={"addresses": addresses})
-        self.objects.set_part("pods", f"{APP}-{number}", "spec", {"nodeName": f"n{number}"})
-        self.objects.set_part("pods", f"{APP}-{number}", "status", {"hostIP": internal})
-
-    def set_ingress(self, name: str, **ingress: str) -> None:
-        self.objects.set_part("services", name, "status", {"loadBalancer": {"ingress": [ingress]}})
 
     @property
     def roles(self) -> list[str | None]:
@@ -621,207 +580,22 @@ def test_api_is_not_used_without_service_account(server: Server, missing: str):
     assert found["forbidden"] and "no service account" in found["error"]
 
 
-# Services for clients outside the cluster
-
-
-@pytest.mark.extended
-def test_load_balancers_are_created_reported_updated_and_deleted(server: Server):
-    server.trusted = True
-    both = {"example.com/kept": "1", "example.com/dropped": "2"}
-    server.expose("LoadBalancer", annotations={"primary": both, "replicas": both})
-    server.start()
-    assert server.wait_for_external(lambda report: report.pending == PRIMARY).primary == ()
-    for name, role in ((PRIMARY, "primary"), (REPLICAS, "replica")):
-        made = server.objects.get("services", name)
-        assert made["metadata"]["ownerReferences"] == [OWNER]
-        assert made["metadata"]["annotations"]["example.com/dropped"] == "2"
-        assert [port["targetPort"] for port in made["spec"]["ports"]] == [6379]
-        assert made["spec"]["selector"] == {NAME_LABEL: APP, "role": role}
-    server.set_ingress(PRIMARY, ip="2001:db8::1")
-    server.set_ingress(REPLICAS, hostname="lb.example.com")
-    found = server.wait_for_external(lambda report: not report.pending)
-    assert (found.primary, found.replicas) == (("[2001:db8::1]:6379",), ("lb.example.com:6379",))
-    wait_until(lambda: NOTICE in server.node.notices, "the charm is notified")
-
-    live = server.objects.of_kind("services")[PRIMARY]
-    live["metadata"]["annotations"]["cloud.example.com/id"] = "7"
-    live["spec"]["ports"].append({"name": "sentinel", "port": 26379, "targetPort": 26379})
-    live["spec"]["selector"]["zone"] = "a"
-    server.expose("LoadBalancer", annotations={"primary": {"example.com/kept": "3"}})
-    server.wait_for_external(lambda report: report.primary)
-    repaired = server.objects.get("services", PRIMARY)
-    assert repaired["metadata"]["annotations"] == {
-        "example.com/kept": "3",
-        "cloud.example.com/id": "7",
-        "redis-k8s/annotations": "example.com/kept",
-    }
-    assert [port["port"] for port in repaired["spec"]["ports"]] == [6379]
-    assert server.selector(PRIMARY) == {NAME_LABEL: APP, "role": "primary"}
-
-    server.close_external()
-    assert not {PRIMARY, REPLICAS} & server.objects.of_kind("services").keys()
-
-
-@pytest.mark.extended
-def test_each_service_has_its_own_annotations_and_replicas_are_optional(server: Server):
-    def names() -> dict[str, str]:
-        found = server.objects.list("services")["items"]
-        external = [each["metadata"] for each in found if each["spec"].get("type") == "NodePort"]
-        return {each["name"]: each["annotations"]["name"] for each in external}
-
-    annotations = {"primary": {"name": "write"}, "replicas": {"name": "read"}}
-    server.trusted = True
-    server.schedule(0, "10.2.0.1")
-    server.expose("NodePort", annotations=annotations, is_primary_only=True)
-    server.start()
-    first = server.wait_for_external(lambda report: report.primary)
-    assert names() == {PRIMARY: "write"} and not first.replicas
-
-    # Without `juju trust` the agent cannot delete the Service, so it changes it to ClusterIP.
-    for is_trusted in (True, False):
-        server.trusted = True
-        server.expose("NodePort", annotations=annotations)
-        server.wait_for_external(lambda report: report.replicas)
-        assert names() == {PRIMARY: "write", REPLICAS: "read"}
-        server.trusted = is_trusted
-        server.expose("NodePort", annotations=annotations, is_primary_only=True)
-        assert server.wait_for_external(lambda report: report.primary) == first
-        assert names() == {PRIMARY: "write"}
-
-
-def create_orphan_service(server: Server, name: str, **metadata: Any) -> None:
-    """Create a LoadBalancer Service without owner references."""
-    selector = {NAME_LABEL: APP, "role": "primary"}
-    spec = {"type": "LoadBalancer", "selector": selector, "ports": [{"port": 6379}]}
-    metadata = {"name": name, "labels": {NAME_LABEL: APP}, **metadata}
-    server.objects.create("services", NAMESPACE, {"metadata": metadata, "spec": spec})
-
-
-@pytest.mark.extended
-def test_service_of_earlier_application_is_reported_and_closed_on_request(server: Server):
-    create_orphan_service(server, PRIMARY, annotations=MARK)
-    server.start()
-    wait_until(lambda: NOTICE in server.node.notices, "the charm is notified")
-    assert server.view.has_external
-    assert server.objects.get("services", PRIMARY)["spec"]["type"] == "LoadBalancer"
-    server.close_external()
-    assert not server.view.has_external
-    assert server.objects.get("services", PRIMARY)["spec"]["type"] == "ClusterIP"
-
-
-@pytest.mark.extended
-def test_orphaned_services_are_adopted_only_by_new_statefulset(server: Server):
-    def owners() -> dict[str, list[str]]:
-        kinds = ("services", "poddisruptionbudgets")
-        found = [each["metadata"] for kind in kinds for each in server.objects.list(kind)["items"]]
-        return {e["name"]: [owner["uid"] for owner in e.get("ownerReferences", [])] for e in found}
-
-    def make_statefulset() -> dict:
-        spec = {"replicas": 2, "updateStrategy": {"rollingUpdate": {"partition": 0}}}
-        return server.objects.make("statefulsets", NAMESPACE, APP, {}, spec=spec, status={})
-
-    def requests(part: str) -> int:
-        return sum(part in each for each in server.api.requests)
-
-    server.trusted = True
-    own = (PRIMARY, f"{APP}-primary", f"{APP}-replicas", f"{APP}-majority")
-    create_orphan_service(server, PRIMARY, annotations=MARK)
-    for name in (*own[1:3], REPLICAS, "mine"):
-        create_orphan_service(server, name)
-    budget = {"metadata": {"name": own[3]}, "spec": {"maxUnavailable": 1}}
-    server.objects.create("poddisruptionbudgets", NAMESPACE, budget)
-
-    # The old StatefulSet is being deleted, and still owns the pods.
-    make_statefulset()["metadata"] |= {"uid": OWNER["uid"], "deletionTimestamp": "2026-01-01"}
-    server.start()
-    wait_until(lambda: requests("/poddisruptionbudgets") >= 2, "the agent has listed orphans")
-    before = requests("/statefulsets")
-    wait_until(lambda: requests("/statefulsets") >= before + 2, "the reconciliation ends")
-    assert not any(owners().values())
-
-    server.stop()
-    uid = make_statefulset()["metadata"]["uid"]
-    server.start()
-    wanted = {APP: [], REPLICAS: [], "mine": []} | {name: [uid] for name in own}
-    wait_until(lambda: owners() == wanted, "only the charm's objects are adopted")
-
-
-def test_node_ports_are_reported_and_closed_even_after_trust_is_gone(server: Server):
-    server.trusted = True
-    server.schedule(0, "10.2.0.1", external="203.0.113.1")
-    server.schedule(1, "10.2.0.2")
-    server.expose("NodePort")
-    server.start()
-    found = server.wait_for_external(lambda report: report.primary)
-    port = server.objects.get("services", PRIMARY)["spec"]["ports"][0]["nodePort"]
-    assert found.primary == (f"10.2.0.2:{port}", f"203.0.113.1:{port}")
-    server.trusted = False
-    server.close_external()
-    for name in (PRIMARY, REPLICAS):
-        assert server.objects.get("services", name)["spec"]["type"] == "ClusterIP"
-
-
-@pytest.mark.extended
-def test_user_created_service_is_reported_but_not_modified_without_trust(server: Server):
-    server.schedule(0, "10.2.0.1", external="203.0.113.1")
-    server.expose("LoadBalancer")
-    server.start()
-    assert server.wait_for_external(lambda report: report.needs_trust).error == ""
-    for name, app, port in (("a-stranger", "other", 30001), ("mine", APP, 30002)):
-        spec = {
-            "type": "NodePort",
-            "selector": {NAME_LABEL: app, "role": "primary"},
-            "ports": [{"port": 7000, "targetPort": 6379, "nodePort": port}],
-        }
-        server.objects.create("services", NAMESPACE, {"metadata": {"name": name}, "spec": spec})
-    before = server.objects.get("services", "mine")
-    server.expose("NodePort")
-    found = server.wait_for_external(lambda report: report.primary)
-    assert found == ExternalReport(found.id, primary=("10.2.0.1:30002",))
-    server.close_external()
-    assert server.objects.get("services", "mine") == before
-
-
-@pytest.mark.extended
-def test_foreign_service_with_same_name_is_reported_and_not_adopted(server: Server):
-    server.trusted = True
-    spec = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
-    server.objects.create("services", NAMESPACE, {"metadata": {"name": PRIMARY}, "spec": spec})
-    server.expose("LoadBalancer")
-    server.start()
-    found = server.wait_for_external(lambda report: report.is_refused)
-    assert found.error == f'services "{PRIMARY}" already exists'
-    server.close_external()
-    assert server.selector(PRIMARY) == {"app": "web"}
-
-
-@pytest.mark.extended
-def test_failover_does_not_wait_for_external_service(
-    server: Server, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    ("name", "annotations", "wanted"),
+    [
+        (PRIMARY, MARK, (True, False)),
+        (PRIMARY, {}, (False, False)),
+        (APP + c.PLAIN_SUFFIX, {}, (False, True)),
+    ],
+)
+def test_exposed_service_is_reported_without_trust(
+    server: Server, name: str, annotations: dict[str, str], wanted: tuple[bool, bool]
 ):
-    is_blocked, may_continue = threading.Event(), threading.Event()
-
-    def admit(_: Webhook, new: dict, *__: object, **___: object) -> None:
-        if new["metadata"]["name"] == PRIMARY:
-            is_blocked.set()
-            may_continue.wait(TIMEOUT_S)
-
-    monkeypatch.setattr(Webhook, "admit", admit)
-    server.trusted = True
-    server.expose("LoadBalancer")
+    spec = {"type": "LoadBalancer", "selector": AT_REST, "ports": [{"port": 6379}]}
+    metadata = {"name": name, "labels": {NAME_LABEL: APP}, "annotations": annotations}
+    server.objects.create("services", NAMESPACE, {"metadata": metadata, "spec": spec})
     server.start()
-    assert is_blocked.wait(TIMEOUT_S)
-    server.set_primary(1)
-    server.wait_for_route(1)
-    assert PRIMARY not in server.objects.of_kind("services")
-    may_continue.set()
-    server.wait_for_external(lambda report: report.pending == PRIMARY)
-
-
-@pytest.mark.extended
-def test_closing_external_services_succeeds_without_service_account(server: Server):
-    (server.account / "token").unlink()
-    server.expose("NodePort")
-    server.start()
-    assert "no service account" in server.wait_for_external(lambda report: report.is_refused).error
-    assert server.close_external().error == ""
+    wait_until(lambda: server.report.get("leadsTo"), "the Service routes")
+    assert (server.view.has_external, server.view.is_public) == wanted
+    if any(wanted):
+        wait_until(lambda: NOTICE in server.node.notices, "the charm is notified")

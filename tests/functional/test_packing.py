@@ -255,6 +255,16 @@ print(store.names(), len(store.read("a")) - PART_BYTES)
     assert (done.stdout, done.stderr) == ("['a'] 1\n", "")
 
 
+def test_packed_lightkube_has_what_a_request_imports(packed: Packed):
+    code = """
+import httpx2, loop.kubernetes
+httpx2.Client().close()
+print("imported")
+"""
+    done = packed.run("python3", "-c", code, PYTHONPATH=PATH)
+    assert (done.stdout, done.stderr) == ("imported\n", "")
+
+
 def test_dispatch_starts_charm(packed: Packed):
     # Outside Juju, ops fails on the missing hook environment.
     done = packed.run("./dispatch", JUJU_DISPATCH_PATH="hooks/config-changed")
@@ -320,7 +330,9 @@ def test_importing_charm_skips_rarely_needed_packages(packed: Packed):
     done = packed.run("python3", "-c", "import charm, sys; print(*sys.modules)", PYTHONPATH=PATH)
     imported = set(done.stdout.split())
     assert "ops" in imported, done.stderr
-    assert imported.isdisjoint({"botocore", "cryptography.x509", "jinja2", "obstore", "pydantic"})
+    assert imported.isdisjoint(
+        {"botocore", "cryptography.x509", "jinja2", "lightkube", "obstore", "pydantic"}
+    )
 
 
 def test_tracing_works_with_its_packages_and_ops_runs_without_them(packed: Packed):

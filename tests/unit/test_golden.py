@@ -19,6 +19,7 @@ from ops import testing
 
 import constants as c
 from core.acl_policy.acl import passwords_in
+from loop import kubernetes
 from tests.golden import RELEASES
 from tests.golden.backups import RESTORE_TESTS
 from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
@@ -44,6 +45,7 @@ ROUNDS = 4
 SEALED = "configured internal passwords are made unique with the application's seal"
 OWN_RIGHTS = "each revision derives the permissions of clients from their stored rules"
 REASONS = {
+    "*/valkey-client:*/read-only-endpoints is gone": "the host of a pod does not stay true",
     "*/peers/charm": "the recorded charm version changes",
     "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have reserved slots",
     "*/redis.conf/repl-timeout": "replication links outlast a busy primary",
@@ -210,6 +212,8 @@ def refreshed(
     tmp_path: Path,
 ) -> Refreshed:
     golden = yaml.load(RECORDS[name].read_text(), yaml.CSafeLoader)
+    # The recordings have no Kubernetes objects. test_kubernetes_objects.py adopts those.
+    monkeypatch.setattr(kubernetes, "reconcile", lambda _, state: (state, False))
     return Refreshed(golden, deploy, monkeypatch, tmp_path)
 
 
@@ -265,6 +269,7 @@ def test_refresh_preserves_stored_state(name: str, refreshed: Refreshed):
     # The pod agent adds this line. A percentage gives 0, since the pods have no memory limit.
     now["redis.conf/maxmemory"] = str(juju.agent_config(0, c.REDIS)["maxMemory"]["bytes"])
     for fact, text in before.items():
+        text = re.sub(r', "read-only-endpoints": "[^"]*"', "", text)
         # Without a Service, clients get the primary's hostname.
         if now.get(fact) != text.replace(SERVICE, juju.cluster.primary):
             what = f"{name}/{fact}" if fact in now else f"{name}/{fact} is gone"

@@ -20,7 +20,14 @@ By callgrind, a module of ``src.zip`` takes 240,000 instructions, and 80 more fo
 """
 MAX_BYTES = 1_300_000
 """About 100 million instructions. Starting Python with the three libraries takes 1,100 million."""
-LAZY = {"actions", "core.backup_format", "core.parsers.source", "workload.backup_agent"}
+LAZY = {
+    "decisions.kubernetes.plan",
+    "core.values.kubernetes",
+    "actions",
+    "core.backup_format",
+    "core.parsers.source",
+    "workload.backup_agent",
+}
 _PROBE = """
 import sys
 import msgspec, ops, redis

@@ -35,7 +35,7 @@ PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "de
 PURE_IMPORTS = {
     *("collections", "dataclasses", "enum", "functools", "itertools", "typing"),
     *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
-    *("base64", "bisect", "math", "msgspec", "typing_extensions", "urllib.parse"),
+    *("base64", "bisect", "contextlib", "math", "msgspec", "typing_extensions", "urllib.parse"),
 }
 """The only external imports allowed in pure modules; none does I/O."""
 IMPURE_CALLS = {"open", "now", "utcnow", "today"}
@@ -49,6 +49,8 @@ OWNERS = {
     "boto3": {"backups.store.s3_client"},
     "botocore": {"backups.store.s3_client"},
     "urllib3": {"backups.store.s3_client"},
+    "lightkube": {"workload.kubernetes"},
+    "httpx2": {"workload.kubernetes"},
     "obstore": {"backups.store.azure_gcs"},
     "object_storage": {"relations.object_stores"},
     "dataclasses": {"core.values.base"},  # Only for the type checker; too slow for hooks.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -42,7 +41,6 @@ type Cluster struct {
 	SystemUsers     []string // users whose connections do not count as clients
 	ReservedClients int      // connections reserved on top of the client limit
 	Sentinel        ServerCertificate
-	External        External
 	Metrics         Metrics
 	StandbyEpoch    StandbyEpoch // latest standby epoch that the Juju leader has published
 	Source          *Source      // nil if no replication source is configured
@@ -54,17 +52,15 @@ type Cluster struct {
 	MaxMemory             MaxMemory
 	ClientMemoryOverrides []string // those settings of package memory that redis-conf sets
 
-	MemoryBytes, VolumeBytes int // the options memory and volume-size, multiples of a MiB; 0 if empty
-	Millicores               int // the option cpu; 0 if empty
+	MemoryBytes int // the option memory, a multiple of a MiB; 0 if empty
+	Millicores  int // the option cpu; 0 if empty
 }
 
 // IsLowestUnit reports whether this is the planned unit with the lowest number.
 func (c *Cluster) IsLowestUnit() bool { return len(c.Peers) > 0 && c.Peers[0] == c.Host }
 
-// HasSize reports whether the option memory, cpu or volume-size is set.
-func (c *Cluster) HasSize() bool {
-	return c.MemoryBytes != 0 || c.Millicores != 0 || c.VolumeBytes != 0
-}
+// HasSize reports whether the option memory or cpu is set.
+func (c *Cluster) HasSize() bool { return c.MemoryBytes != 0 || c.Millicores != 0 }
 
 // MaxMemory is the value of the maxmemory option: a size, or a percentage of the container's memory limit. With both, the
 // size is that percentage of a lower limit which the pod is about to get.
@@ -99,15 +95,6 @@ const (
 	NoPersistence Persistence = "none"
 	Durable       Persistence = "durable" // Redis fsyncs every write
 )
-
-// External is the desired state of the external Services. It is set only on the leader unit.
-type External struct {
-	ID   string // version ID of this desired state; empty if this agent does not manage the external Services
-	Type string // Service type; empty to delete the Services
-
-	PrimaryAnnotations, ReplicasAnnotations map[string]string
-	IsPrimaryOnly                           bool // do not expose the replicas
-}
 
 // Metrics configures the exporter.
 type Metrics struct {
@@ -232,8 +219,6 @@ func (c *Cluster) clone() *Cluster {
 	d.Peers, d.Leaving, d.SystemUsers = slices.Clone(c.Peers), slices.Clone(c.Leaving), slices.Clone(c.SystemUsers)
 	d.ClientMemoryOverrides = slices.Clone(c.ClientMemoryOverrides)
 	d.Metrics.Sentinels, d.Metrics.Keys = slices.Clone(c.Metrics.Sentinels), slices.Clone(c.Metrics.Keys)
-	d.External.PrimaryAnnotations = maps.Clone(c.External.PrimaryAnnotations)
-	d.External.ReplicasAnnotations = maps.Clone(c.External.ReplicasAnnotations)
 	if c.Source != nil {
 		d.Source = new(*c.Source)
 		d.Source.Sentinels, d.Source.Replicas = slices.Clone(c.Source.Sentinels), slices.Clone(c.Source.Replicas)

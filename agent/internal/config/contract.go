@@ -208,3 +208,11 @@ const CharmUID = 170
 // RestoreOffsetLead is how far a restore advances the primary's replication offset. The jump ensures that servers with the restored
 // data have higher offsets than servers with the old data, and so count as more up to date.
 const RestoreOffsetLead = 1 << 30
+
+// Names in Kubernetes that hooks use too.
+const (
+	StageLabel, UnjoinedStages = "redis-k8s/stage", "no-data synced"
+	OwnAnnotations             = "redis-k8s/annotations"         // marks an external Service as the charm's
+	RestartRequest             = "redis-k8s/restart-pods-before" // on the StatefulSet: pods up to this time need a restart
+	PlainSuffix                = "-replicas-plain"               // of the replicas' Service for the plain port
+)

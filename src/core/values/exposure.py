@@ -6,12 +6,9 @@
 import json
 import re
 from collections.abc import Mapping
-from typing import Annotated
-
-from msgspec import Meta
 
 from constants import QUOTES
-from core.values.base import Address, AgentReport, Record, Value
+from core.values.base import Record, Value
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """The Service type for each value of ``expose-external``."""
@@ -128,12 +125,11 @@ class ExposureRecord(Record):
         return bool(self.type) or self.is_closing
 
 
-class ExternalServices(Value, rename="camel"):
-    """The external Services that the leader's pod agent maintains; part of ``cluster.json``."""
+class ExternalServices(Value):
+    """The external Services that the leader maintains."""
 
     id: str
-    """A digest of this specification. The pod agent's report repeats it, so the charm can ignore
-    outdated reports."""
+    """A digest of this specification. A report repeats it, so an outdated one can be ignored."""
     type: str
     """The Service type; empty to delete the Services."""
     primary_annotations: Mapping[str, str]
@@ -141,17 +137,17 @@ class ExternalServices(Value, rename="camel"):
     is_primary_only: bool
 
 
-class ExternalReport(AgentReport):
-    """The pod agent's report on the external Services."""
+class ExternalReport(Value):
+    """How far the external Services are as wanted."""
 
     id: str
     is_known: bool = True
-    """Whether the pod agent could list the Services. If False, only ``error`` is meaningful."""
+    """Whether the Services could be listed. If False, only ``error`` is meaningful."""
     is_closed: bool = False
     """None of the charm's Services is exposed externally."""
-    primary: tuple[Address, ...] = ()
-    replicas: tuple[Address, ...] = ()
-    pending: Annotated[str, Meta(pattern=r"(?a)^[\w.-]{0,253}\Z")] = ""
+    primary: tuple[str, ...] = ()
+    replicas: tuple[str, ...] = ()
+    pending: str = ""
     """A Service that has no address yet."""
     needs_trust: bool = False
     """The primary has no external Service, and creating one requires ``juju trust``."""
@@ -163,7 +159,9 @@ class ExternalReport(AgentReport):
 class ExposureView(Value):
     record: ExposureRecord = ExposureRecord()
     keepers: frozenset[str] = frozenset()
-    """The hosts whose pod agents may create Services: the leader and, briefly, former leaders."""
+    """The former leaders of the previous charm version, whose pod agents may create Services."""
+    report: ExternalReport | None = None
+    """None until this hook has looked at Kubernetes, which it does after its other steps."""
     is_committed: bool = True
     """Whether an earlier hook enabled external access in the peer databag. A change made in this
     hook is not enough to create Services, because Juju discards that change if the hook fails."""

@@ -1,13 +1,15 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The pod agent's report on pod placement, refresh progress and sizes."""
+"""What the pod agent and the leader have found in Kubernetes: placement, refreshes and sizes."""
 
 import enum
+from collections.abc import Mapping
 
 from msgspec import field
 
-from core.values.base import AgentReport, Name
+from core.values.base import AgentReport, Name, Record
+from core.values.exposure import ExternalReport
 
 NO_PAUSE = "none"
 PAUSES = (NO_PAUSE, "first", "all")
@@ -49,15 +51,6 @@ class Refresh(AgentReport):
     """The option for which they are then replaced, if any."""
 
 
-class SharedNode(AgentReport):
-    """A Kubernetes node that runs a majority of the units."""
-
-    name: Name
-    pods: tuple[str, ...]
-    is_only_node: bool
-    """This is the only Kubernetes node that the charm can see."""
-
-
 class Resize(AgentReport):
     """Why the option ``memory``, ``cpu`` or ``volume-size`` is not in effect.
 
@@ -66,7 +59,7 @@ class Resize(AgentReport):
 
     wanted: int
     cause: Name
-    """A value of the Go type ``sizing.Cause``, which explains the other fields."""
+    """A key of the texts in ``decisions.sizes.sizing``, which use the other fields."""
     pod: str = ""
     amount: int = field(name="bytes", default=0)
     detail: str = ""
@@ -76,9 +69,12 @@ class MaintenanceView(AgentReport):
     is_forbidden: bool = field(name="forbidden", default=False)
     """Kubernetes denies access to the StatefulSet."""
     refresh: Refresh | None = None
-    shared_node: SharedNode | None = None
-    other_budget: str = ""
-    """A user's PodDisruptionBudget that replaces the charm's."""
+    stateful_set: str = ""
+    """The StatefulSet's UID. Reading it takes trust."""
+    nodes: Mapping[Name, Name] = {}
+    """The node of each pod of the application."""
+    is_model_spread: bool = False
+    """The pods of the model run on more than one node."""
     lacks_cpu: bool = False
     """Nothing requests CPU for this pod's Redis: no option, constraint or LimitRange."""
     charmhub_revision: int | None = None
@@ -86,3 +82,18 @@ class MaintenanceView(AgentReport):
     memory: Resize | None = None
     cpu: Resize | None = None
     volume: Resize | None = None
+    """Why the pods are not replaced, although the leader has asked for that."""
+
+
+class ObjectsRecord(Record):
+    """The outcome of the leader's latest look at Kubernetes. Most other hooks do not look."""
+
+    volume: Resize | None = None
+    external: ExternalReport | None = None
+    """Present while the external Services have a problem. Only statuses may rely on it."""
+    other_budget: str = ""
+    """A user's PodDisruptionBudget that replaces the charm's."""
+    has_other_nodes: bool = False
+    """The cluster has several nodes. It is asked only if the model's pods do not show that."""
+    has_plain_service: bool = False
+    """The replicas have a Service for the plain port."""

@@ -10,7 +10,6 @@ from typing import Annotated
 from msgspec import Meta, field
 
 from core.values.base import Address, AgentReport, Name, Value
-from core.values.exposure import ExternalReport
 
 _Server = Annotated[str, Meta(pattern=r"(?a)^(Redis|Valkey) [\w.]{1,20}\Z")]
 
@@ -50,14 +49,10 @@ class ServiceView(AgentReport):
     """The error that keeps the Service from routing to the current primary, if any."""
     forbidden: bool = False
     """Kubernetes refuses the changes, so the Service is impossible."""
-    external: ExternalReport | None = None
-    """The pod agent's report on the external Services. None if this agent does not manage external
-    Services, or has not checked them yet."""
     has_external: bool = False
-    """Whether the pod agent found an external Service that this charm created. Reported only
-    while this pod agent does not manage the external Services."""
+    """An external Service of this charm exists, possibly from an earlier deployment."""
     is_public: bool = False
-    """A user has made the primary Service itself reachable from outside the cluster."""
+    """A user has made a Service with the plain port reachable from outside the cluster."""
     has_replicas: bool = False
     """The Service ``APP-replicas`` exists. Known only together with ``leads_to``."""
 

@@ -1,11 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Plans access from outside the cluster. The leader's pod agent manages the Services.
+"""Plans access from outside the cluster. ``kubernetes.services`` manages the Services.
 
 External access and anonymous access are mutually exclusive: whichever is enabled first blocks the
 other. The leader enables external access only when every unit requires a password. It enables
-anonymous access only after its pod agent has reported that the external Services are gone.
+anonymous access only after it has seen that the external Services are gone.
 
 The Service type, the annotations and whether replicas are exposed are stored as one value in the
 peer databag. They change together, once ``exposure_gate`` allows it. Closing a Service does not
@@ -31,7 +31,7 @@ these addresses then needs no new certificate."""
 
 
 def services(state: ClusterState) -> ExternalServices | None:
-    """Return the Services for this unit's pod agent to manage, or None if it manages none."""
+    """Return the Services for this unit to manage, or None if it manages none."""
     record = state.exposure.record
     if not state.is_leader or state.is_leaving:
         return None
@@ -40,30 +40,25 @@ def services(state: ClusterState) -> ExternalServices | None:
     primary = record.annotations.get(exposure.PRIMARY, {})
     replicas = record.annotations.get(exposure.REPLICAS, {})
     wanted = ExternalServices("", record.type, primary, replicas, record.is_primary_only)
-    # The pod agents of former leaders (``_other_keepers``) may still be changing the Services, so
-    # a report on the Services can become wrong. Include those units in the ID. When one of their
-    # pod agents stops, the ID changes, and the charm ignores reports that carry the old ID.
-    return replace(wanted, id=digest(repr((wanted, sorted(_other_keepers(state)))))[:16])
+    return replace(wanted, id=digest(repr(wanted))[:16])
 
 
-def _other_keepers(state: ClusterState) -> frozenset[str]:
-    return state.exposure.keepers - {state.host}
-
-
-def _report(state: ClusterState) -> ExternalReport | None:
-    """Return the pod agent's report if it is for the currently desired Services."""
-    wanted, report = services(state), state.service.external
+def _if_current(state: ClusterState, report: ExternalReport | None) -> ExternalReport | None:
+    wanted = services(state)
     return report if wanted and report and report.id == wanted.id else None
 
 
+def _report(state: ClusterState) -> ExternalReport | None:
+    """Return what this hook has seen of the Services, if that is about the desired ones."""
+    return _if_current(state, state.exposure.report)
+
+
+def lacks_report(state: ClusterState) -> bool:
+    return services(state) is not None and _report(state) is None
+
+
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Publish whether the pod agent of this unit may create Services."""
-    wanted = services(state)
-    is_keeper = state.host in state.exposure.keepers
-    if wanted and wanted.type:
-        if not is_keeper:
-            yield SetUnitData(c.EXPOSURE_KEY, "keeper")
-    elif is_keeper and state.pod.sentinel.current:
+    if state.host in state.exposure.keepers:
         yield SetUnitData(c.EXPOSURE_KEY, "")
 
 
@@ -121,10 +116,10 @@ def _closed(state: ClusterState) -> ExposureRecord:
     by an earlier deployment.
     """
     record, report = state.exposure.record, _report(state)
-    is_gone = record.is_closing and report and report.is_closed and not _other_keepers(state)
-    if is_gone or not (record.may_be_open or state.service.has_external):
-        return ExposureRecord()
-    return ExposureRecord(is_closing=True, needs_tls=record.needs_tls and not _is_stuck(state))
+    is_gone = record.is_closing and report and report.is_closed and not state.exposure.keepers
+    if is_gone or not record.may_be_open:
+        return ExposureRecord(is_closing=state.service.has_external)
+    return ExposureRecord(is_closing=True, needs_tls=record.needs_tls)
 
 
 def _needs_tls(state: ClusterState) -> bool:
@@ -134,27 +129,17 @@ def _needs_tls(state: ClusterState) -> bool:
     """
     if state.config.is_tls_kept:
         report = _report(state)
-        is_confirmed = (report and not report.error) or _is_stuck(state)
+        is_confirmed = report and not report.error
         return not is_confirmed or _needs_update(state) or exposure_gate.has_invalid_option(state)
     has_tls = state.config.tls and not tls_rollout.changing(state)
     return state.exposure.record.needs_tls or has_tls
 
 
 def matches_options(state: ClusterState) -> bool:
-    """Whether there are no Services, or the pod agent confirms that they match the options."""
+    """Whether there are no Services, or this hook has seen that they match the options."""
     record, report = state.exposure.record, _report(state)
     is_confirmed = report is not None and not report.error and _as_configured(state) == record
     return is_confirmed or not record.may_be_open
-
-
-def _is_stuck(state: ClusterState) -> bool:
-    """Whether waiting for the pod agent before disabling TLS would deadlock.
-
-    TLS normally stays on until the agent has reported on the external Services. But the agent is
-    not started while TLS is on and the unit has no certificate.
-    """
-    is_asked = state.config.is_tls_kept and not exposure_gate.has_invalid_option(state)
-    return is_asked and tls_rollout.lacks_certificate(state)
 
 
 def _may_widen(state: ClusterState) -> bool:
@@ -193,7 +178,7 @@ def blocked_status(state: ClusterState) -> str | None:
     apps = ", ".join(redis_clients.anonymous_apps(state))
     if apps and exposure.configured_type(state.config.accepted):
         return messages.EXPOSE_WHILE_OPEN.format(apps=apps)
-    report = _report(state)
+    report = _if_current(state, state.objects.external)
     if report and report.needs_trust:
         return messages.EXPOSE_NEEDS_TRUST.format(app=state.app)
     if report and report.is_refused:
@@ -202,7 +187,7 @@ def blocked_status(state: ClusterState) -> str | None:
 
 
 def waiting_status(state: ClusterState) -> str | None:
-    report = _report(state)
+    report = _if_current(state, state.objects.external)
     if report and report.error:
         return messages.EXPOSE_FAILED.format(reason=report.error)
     if report and report.pending:

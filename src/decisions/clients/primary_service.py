@@ -21,11 +21,17 @@ def service_host(state: ClusterState, suffix: str = "") -> str:
     return f"{name}.{state.host.split('.', 2)[2]}" if state.host.count(".") > 1 else name
 
 
-def replica_hosts(state: ClusterState, port: int) -> list[str]:
-    """Return the hosts for reads: the replicas' Service if it has this port, else their pods."""
-    pods = [host for host in state.planned if host != primary_of(state)]
-    has_service = state.clients.name and state.clients.replicas_name and port == c.REDIS_PORT
-    return [state.clients.replicas_name] if pods and has_service else pods
+def replicas_host(state: ClusterState, port: int) -> str | None:
+    """Return the replicas' Service for a port, if there is one.
+
+    A pod's host is no substitute: after a failover it may be the primary, and a client such as
+    GLIDE does not start if two of its addresses lead to a primary.
+    """
+    if len(state.planned) < 2 or not state.clients.name:
+        return None
+    if port == c.PLAIN_PORT:
+        return service_host(state, c.PLAIN_SUFFIX) if state.objects.has_plain_service else None
+    return state.clients.replicas_name or None
 
 
 def client_host(state: ClusterState, is_served: bool) -> str | None:

@@ -149,13 +149,13 @@ def _answer(
     primary = primary_of(state)
     assert primary
     authorities = tls_rollout.ca_bundle_of(state, primary)
-    replicas = primary_service.replica_hosts(state, address.port)
+    replicas = primary_service.replicas_host(state, address.port)
     values = {
         valkey_interface.RESOURCE: request.resource,
         request.alias: request.resource,
         valkey_interface.SALT: request.salt,
         valkey_interface.ENDPOINTS: f"{address.host}:{address.port}",
-        valkey_interface.READ_ONLY: ",".join(f"{host}:{address.port}" for host in replicas),
+        valkey_interface.READ_ONLY: f"{replicas}:{address.port}" if replicas else "",
         valkey_interface.SENTINELS: sentinel_addresses(state),
         valkey_interface.MODE: "sentinel",
         # Strip the product name from a version such as "valkey 8.1.1".

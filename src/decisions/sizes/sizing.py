@@ -1,18 +1,20 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Statuses for ``memory``, ``cpu`` and ``volume-size``, which the pod agent applies."""
+"""Statuses for ``memory``, ``cpu`` and ``volume-size``."""
 
 from collections.abc import Mapping
 
 import messages
 from core.state import ClusterState
+from core.values.base import replace
 from core.values.maintenance import Resize
 
 _POD_DOWN = {"unschedulable": messages.SIZE_UNSCHEDULABLE, "rejected": messages.SIZE_REJECTED}
 _BLOCKED = {
     **_POD_DOWN,
     "only-copy": messages.RESTART_ALONE,
+    "forbidden": messages.SIZE_NEEDS_TRUST.replace("{option}", "volume-size"),
     "refused": messages.SIZE_REFUSED,
     "constraint": messages.SIZE_HAS_CONSTRAINT,
     "below-maxmemory": messages.MEMORY_BELOW_MAXMEMORY,
@@ -65,7 +67,12 @@ def is_awaited(state: ClusterState) -> bool:
 
 def volume_progress(state: ClusterState) -> str | None:
     """Return the progress of ``volume-size``, which replaces the advice to raise it."""
-    return _status(state, _IN_PROGRESS) if state.maintenance.volume else None
+    return _status(state, _IN_PROGRESS) if _volume(state) else None
+
+
+def _volume(state: ClusterState) -> Resize | None:
+    found, obstacle = state.objects.volume, state.maintenance.volume
+    return replace(obstacle, wanted=found.wanted) if found and obstacle else found
 
 
 def _options(state: ClusterState) -> list[tuple[str, int, Resize | None]]:
@@ -73,7 +80,7 @@ def _options(state: ClusterState) -> list[tuple[str, int, Resize | None]]:
     return [
         ("memory", config.memory_bytes, view.memory),
         ("cpu", config.millicores, view.cpu),
-        ("volume-size", config.volume_bytes, view.volume),
+        ("volume-size", config.volume_bytes, _volume(state)),
     ]
 
 
@@ -90,6 +97,7 @@ def _status(state: ClusterState, texts: Mapping[str, str]) -> str | None:
             return texts[report.cause].format(
                 options=f"{option}={text(wanted)}" if wanted else option,
                 unit=state.unit(report.pod) if report.pod else "",
+                app=state.app,
                 size=size,
                 constraint=f"cpu-power={report.amount}" if option == "cpu" else f"mem={size}",
                 reason=report.detail,

@@ -112,14 +112,8 @@ def test_client_keeps_writing_through_primary_change(
     trio.until(tenant.not_served)
     trio.settle()
     assert_writes_survive(trio, tenant, fault)
-    # The read-only endpoints are updated later, by a relation event.
-    host = f"{trio.primary().replace('/', '-')}."
-
-    def stale() -> list[str]:
-        readers = tenant.response()["readers"]
-        return [f"it reads from {readers}"] if host in readers else []
-
-    trio.until(stale)
+    # Without trust no Service follows the replicas.
+    assert tenant.response()["readers"] == ""
 
 
 @pytest.mark.long

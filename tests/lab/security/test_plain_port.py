@@ -145,3 +145,28 @@ def test_port_opens_and_closes_without_disturbing_other_clients(cluster: Cluster
     assert clients and not [line for line in clients if f":{c.PLAIN_PORT} fd=" in line]
     assert not [error for error in secure.errors(since_s) if "timed out" not in error]
     assert cluster.run_ids("redis", "sentinel") == run_ids
+
+
+def test_plain_response_stays_true_through_switchover_with_trust(cluster: Cluster):
+    model, domain = cluster.model, f"{cluster.model.name}.svc.cluster.local"
+    readers = APP + c.PLAIN_SUFFIX
+    cluster.form(2, UNITS_CA.issue(f"{APP}.{domain}").write(cluster.folder))
+    model.trust(APP)
+    model.config(APP, {OPTION: "flask"})
+    switch_tls(cluster, True, UNITS_CA.pem)
+    plain = Tenant(cluster, "flask", cluster.folder, "v1", reads="once")
+    plain.integrate()
+    assert_served(cluster, plain)
+    first = plain.response()
+    assert first["readers"] == f"{readers}.{domain}:{c.PLAIN_PORT}"
+
+    cluster.switch_to(cluster.replicas()[0])
+    assert_served(cluster, plain)
+    assert plain.response() == first
+    host, _, port = first["readers"].partition(":")
+    password = cluster.run("get-initial-admin-password")["redis-password"]
+    ask = ["redis-cli", "-h", host, "-p", port, "--no-auth-warning", "-a", password, "ROLE"]
+    assert model.exec(cluster.primary(), "redis", ask).stdout.startswith("slave")
+
+    model.config(APP, {OPTION: ""})
+    cluster.until(lambda: [name for name in model.objects("services") if name == readers])

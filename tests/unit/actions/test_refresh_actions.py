@@ -34,7 +34,7 @@ def config_dir(juju: Juju, number: int) -> Path:
 
 def report(juju: Juju, **fields: Any) -> None:
     """Stub every pod agent's maintenance report, as a file and as ``show-refresh`` output."""
-    text = json.dumps({"forbidden": False, "refresh": None, "sharedNode": None, **fields})
+    text = json.dumps({"forbidden": False, "refresh": None, **fields})
     status = json.dumps({"maintenance": json.loads(text)})
     for number in range(juju.size):
         (config_dir(juju, number) / Path(c.HELPERS_STATUS).name).write_text(status)
@@ -166,8 +166,8 @@ def test_config_changed_signals_possible_trust_change_to_agent(juju: Juju):
 
 @pytest.mark.parametrize("is_only_node", [False, True])
 def test_shared_node_warns_only_on_multi_node_cluster(juju: Juju, is_only_node: bool):
-    pods = [f"{APP}-0", f"{APP}-2"]
-    report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": is_only_node})
+    nodes = {f"{APP}-{number}": "worker-1" for number in range(3)}
+    report(juju, nodes=nodes, isModelSpread=not is_only_node)
     note = juju.action(1, "status")["nodes"]
     assert "worker-1" in note and CONSTRAINT in note
     warning = "Most units share one node: run the status action to spread them (worker-1)"
@@ -177,8 +177,7 @@ def test_shared_node_warns_only_on_multi_node_cluster(juju: Juju, is_only_node: 
 
 
 def test_anti_affinity_command_keeps_existing_constraints(juju: Juju):
-    pods = [f"{APP}-0", f"{APP}-2"]
-    report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": False})
+    report(juju, nodes={f"{APP}-0": "worker-1", f"{APP}-2": "worker-1"}, isModelSpread=True)
     _, commands = juju.action(0, "status")["nodes"].split("replaces all pods: ")
     fake = 'juju() { if [ "$1" = constraints ]; then echo arch=amd64 mem=4G; else echo "$@"; fi; }'
     sets, applies = subprocess.check_output(

@@ -13,14 +13,16 @@ from ops import testing
 import constants as c
 from context import certificates
 from core.acl_policy import commands, passwords
-from core.values.exposure import ExternalReport
-from core.values.pod import ServiceView
-from decisions.security import tls_rollout
+from core.state import ClusterState
+from core.values.exposure import ExternalReport, ExternalServices
+from core.values.kubernetes import Failure, Objects, Service
+from decisions.clients import external_access
+from loop import kubernetes
 from loop.collect import collect
 from tests.unit.support import manual
 from tests.unit.support.juju import DECLARED, Juju, Related
 from tests.unit.support.node_users import FakeUsers, content, settle
-from workload import node_users, pod_files
+from workload import node_users
 
 SHARED = "loadbalancer-extra-annotations"
 INTERNAL = {"a.io/internal": "true"}
@@ -36,19 +38,16 @@ INVALID = {
 
 
 @pytest.fixture
-def specs(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[dict]:
-    """Record each distinct external Service spec that the leader writes for its pod agent."""
-    found: list[dict] = []
-    render = pod_files.sentinel_files
+def specs(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[ExternalServices]:
+    """Record each distinct spec of the Services that the leader tries to apply, in vain."""
+    found: list[ExternalServices] = []
 
-    def sentinel_files(*args):
-        files = render(*args)
-        external = json.loads(files[-1].text).get("external")
-        if external and [external] != found[-1:]:
-            found.append(external)
-        return files
+    def converge(_: object, state: ClusterState) -> Objects:
+        if (wanted := external_access.services(state)) and [wanted] != found[-1:]:
+            found.append(wanted)
+        return Objects(unread={Service: Failure(0, "timeout")})
 
-    monkeypatch.setattr(pod_files, "sentinel_files", sentinel_files)
+    monkeypatch.setattr(kubernetes, "converge", converge)
     # No certificate is attached.
     monkeypatch.setattr(certificates, "_attached", lambda *_: b"")
     return found
@@ -57,20 +56,20 @@ def specs(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[dict]:
 def configure(juju: Juju, options: dict) -> testing.State:
     juju.config = options
     juju.update_status(0)
-    # The pod agent receives only a spec that an earlier hook has committed.
+    # Services are created only once an earlier hook has committed their spec.
     return juju.update_status(0)
 
 
-def services(external: dict) -> tuple:
-    replicas = None if external["isPrimaryOnly"] else external["replicasAnnotations"]
-    return external["type"], external["primaryAnnotations"], replicas
+def services(wanted: ExternalServices) -> tuple:
+    replicas = None if wanted.is_primary_only else wanted.replicas_annotations
+    return wanted.type, wanted.primary_annotations, replicas
 
 
 def record(juju: Juju) -> dict:
     return json.loads(juju.app_data.get(c.EXPOSURE_KEY, "{}"))
 
 
-def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[dict]):
+def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[ExternalServices]):
     for name, value in INVALID.items():
         juju.config = {**EXPOSED, name: value}
         status = juju.update_status(0).app_status
@@ -81,7 +80,7 @@ def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[dict])
 
 
 @pytest.mark.extended
-def test_invalid_option_prevents_service_change(juju: Juju, specs: list[dict]):
+def test_invalid_option_prevents_service_change(juju: Juju, specs: list[ExternalServices]):
     configure(juju, {**EXPOSED, "expose-replicas": False})
     for name, value in INVALID.items():
         juju.config = {"expose-external": "loadbalancer", name: value}
@@ -91,7 +90,7 @@ def test_invalid_option_prevents_service_change(juju: Juju, specs: list[dict]):
     assert services(specs[-1]) == ("LoadBalancer", {}, {})
 
 
-def test_missing_certificate_prevents_service_creation(juju: Juju, specs: list[dict]):
+def test_missing_certificate_prevents_service_creation(juju: Juju, specs: list[ExternalServices]):
     assert configure(juju, {**EXPOSED, "enable-tls": True}).app_status.name == "blocked"
     assert specs == [] and record(juju) == {}
 
@@ -109,15 +108,19 @@ def test_services_wait_until_all_units_have_new_users(juju: Juju, monkeypatch: p
     assert record(juju)["type"] == "LoadBalancer"
 
 
-def test_invalid_option_does_not_delay_disabling_external_access(juju: Juju, specs: list[dict]):
+def test_invalid_option_does_not_delay_disabling_external_access(
+    juju: Juju, specs: list[ExternalServices]
+):
     configure(juju, EXPOSED)
     configure(juju, {**EXPOSED, SHARED: "?!", "expose-replicas": False})
     assert services(specs[-1]) == ("LoadBalancer", INTERNAL, None)
     configure(juju, {SHARED: "?!"})
-    assert specs[-1]["type"] == ""
+    assert specs[-1].type == ""
 
 
-def test_resetting_options_does_not_make_load_balancer_public(juju: Juju, specs: list[dict]):
+def test_resetting_options_does_not_make_load_balancer_public(
+    juju: Juju, specs: list[ExternalServices]
+):
     configure(juju, EXPOSED)
     configure(juju, {})
     assert [services(each) for each in specs] == [
@@ -126,7 +129,9 @@ def test_resetting_options_does_not_make_load_balancer_public(juju: Juju, specs:
     ]
 
 
-def test_load_balancer_merges_shared_and_own_annotations(juju: Juju, specs: list[dict]):
+def test_load_balancer_merges_shared_and_own_annotations(
+    juju: Juju, specs: list[ExternalServices]
+):
     options = {
         "expose-external": "loadbalancer",
         SHARED: "a.io/internal=true,name=both",
@@ -156,7 +161,9 @@ def store_as_released(juju: Juju) -> dict:
     [EXPOSED, {**EXPOSED, SHARED: "?!"}, {"expose-external": "flase"}],  # codespell:ignore
     ids=["valid", "invalid annotations", "invalid type"],
 )
-def test_refresh_keeps_existing_load_balancers(juju: Juju, specs: list[dict], options: dict):
+def test_refresh_keeps_existing_load_balancers(
+    juju: Juju, specs: list[ExternalServices], options: dict
+):
     stored = store_as_released(juju)
     configure(juju, options)
     assert [services(each) for each in specs] == [("LoadBalancer", INTERNAL, INTERNAL)]
@@ -165,15 +172,13 @@ def test_refresh_keeps_existing_load_balancers(juju: Juju, specs: list[dict], op
 
 @pytest.mark.parametrize("option", ["false", "off?"])
 def test_units_keep_tls_while_exposed_services_need_it(
-    juju: Juju, specs: list[dict], option: str, monkeypatch: pytest.MonkeyPatch
+    juju: Juju, specs: list[ExternalServices], option: str, monkeypatch: pytest.MonkeyPatch
 ):
-    # Pretend that the leader has a certificate. Without one it would disable TLS at once, without
-    # waiting for the external Services to change.
-    monkeypatch.setattr(tls_rollout, "lacks_certificate", lambda _: False)
     configure(juju, EXPOSED)
     assert not wants_tls(juju, 1)
     juju.app_data[c.EXPOSURE_KEY] = json.dumps(record(juju) | {"needs_tls": True})
-    juju.service = ServiceView(external=ExternalReport(specs[-1]["id"]))
+    report = ExternalReport(specs[-1].id)
+    monkeypatch.setattr(kubernetes.services, "report", lambda *_: report)
     configure(juju, {**EXPOSED, "expose-external": option, "enable-tls": False})
     assert wants_tls(juju, 0) and wants_tls(juju, 1)
 

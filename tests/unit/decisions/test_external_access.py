@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-import json
-
 import pytest
 from msgspec.structs import replace
 
@@ -21,11 +19,11 @@ from core.values.exposure import ExposureRecord
 from core.values.redis_interface import Client
 from decisions import plan
 from decisions.clients import external_access, redis_clients
+from decisions.kubernetes import turn
 from decisions.security import password_rotation
 from loop import status
 from tests.unit.support.exposure import ASKED, CLOSING, OPEN, PRIMARY, REPLICAS, exposed, reported
-from tests.unit.support.states import CREDENTIALS, H0, H1, H2, IMAGE, at_rest
-from workload import pod_files
+from tests.unit.support.states import CREDENTIALS, H0, H1, H2, at_rest
 
 NONE = ExposureRecord()
 OLD = Client(2, "old", {"old/0": False}, {}, frozenset())
@@ -56,31 +54,23 @@ def shown(state: ClusterState) -> tuple[str, str]:
     return first.name, first.message
 
 
-def for_agent(state: ClusterState) -> dict | None:
-    cluster_json = pod_files.sentinel_files(state, IMAGE)[-1]
-    return json.loads(cluster_json.text).get("external")
-
-
 def test_unexposed_application_needs_no_steps():
-    state = exposed("false", NONE, keepers=())
+    state = exposed("false", NONE)
     assert plan.next_steps(state) == ()
-    assert for_agent(state) is None and external_access.action_results(state) == {}
+    assert not turn.is_needed(state) and external_access.action_results(state) == {}
 
 
-def test_only_leader_agent_manages_services():
-    assert recorded(exposed(record=NONE, keepers=())) == ASKED
-    state = exposed(record=ASKED, keepers=())
-    assert plan.next_steps(state) == (SetUnitData(c.EXPOSURE_KEY, "keeper"),)
-    assert (for_agent(state) or {})["type"] == "LoadBalancer"
-    other = replace(state, is_leader=False)
-    assert for_agent(other) is None
-    assert pod_files.fingerprint(other) != pod_files.fingerprint(state)
+def test_only_leader_manages_services():
+    assert recorded(exposed(record=NONE)) == ASKED
+    state = exposed(record=ASKED)
+    assert (wanted := external_access.services(state)) and wanted.type == "LoadBalancer"
+    assert turn.is_needed(state) and not turn.is_needed(replace(state, is_leader=False))
 
 
 def test_no_service_is_created_before_peer_data_is_committed():
-    state = exposed(record=ASKED, keepers=())
+    state = exposed(record=ASKED)
     state = replace(state, exposure=replace(state.exposure, is_committed=False))
-    assert for_agent(state) is None
+    assert not turn.is_needed(state)
     assert plan.next_steps(state) == (Requeue(messages.EXPOSE_OPENING),)
 
 
@@ -91,8 +81,8 @@ def test_annotations_apply_only_to_load_balancers(kind: str, expected: dict[str,
     state = exposed(kind.lower(), ExposureRecord(kind))
     accepted = {**state.config.accepted, "loadbalancer-extra-annotations": '{"a.b/c_d": "1"}'}
     state = replace(state, config=replace(state.config, accepted=accepted))
-    wanted = for_agent(exposed(kind.lower(), recorded(state))) or {}
-    assert wanted["primaryAnnotations"] == wanted["replicasAnnotations"] == expected
+    wanted = external_access.services(exposed(kind.lower(), recorded(state)))
+    assert wanted and wanted.primary_annotations == wanted.replicas_annotations == expected
 
 
 def with_tls(state: ClusterState, *plain: str) -> ClusterState:
@@ -170,15 +160,17 @@ def test_disabling_tls_waits_for_services_to_match_spec():
 
 
 @pytest.mark.parametrize(("option", "after"), [("loadbalancer", OPEN), ("false", CLOSING)])
-def test_leader_without_certificate_disables_tls_without_waiting_for_services(
+def test_leader_without_certificate_disables_tls_once_it_has_seen_services(
     option: str, after: ExposureRecord
 ):
     state = with_tls(exposed(option, replace(after, needs_tls=True)))
     state = replace(state, config=replace(state.config, is_tls_kept=True))
-    assert recorded(state).needs_tls
     state = replace(state, tls=replace(state.tls, redis=None, sentinel=None))
-    assert recorded(state) == after
-    assert recorded(replace(state, config=replace(state.config, problem="invalid"))).needs_tls
+    assert recorded(state).needs_tls and turn.is_needed(state)
+    # The pod agent's finding stays as it is while no primary is known.
+    state = replace(state, service=replace(state.service, has_external=True))
+    seen = reported(state, is_closed=option == "false", primary=PRIMARY, replicas=REPLICAS)
+    assert recorded(seen) == after
 
 
 def test_leftover_services_are_deleted_or_adopted():
@@ -199,7 +191,7 @@ def test_reported_addresses_are_recorded_and_shown():
     }
 
 
-def test_external_addresses_are_kept_while_agent_report_is_missing():
+def test_external_addresses_are_kept_while_report_is_missing():
     assert recorded(exposed()) == OPEN
     assert recorded(reported(exposed(), is_known=False, error="timeout")) == OPEN
 
@@ -215,39 +207,33 @@ def test_certificate_keeps_limited_number_of_former_node_addresses():
     assert fewer.names == record.names
 
 
-def test_disabling_external_access_completes_when_agent_finds_no_service():
+def test_disabling_external_access_completes_when_no_service_is_found():
     assert recorded(exposed("false")) == CLOSING
     state = exposed("false", CLOSING)
-    assert (for_agent(state) or {})["type"] == ""
-    assert plan.next_steps(state) == (SetUnitData(c.EXPOSURE_KEY, ""),)
-    assert recorded(reported(state)) == CLOSING
+    assert (wanted := external_access.services(state)) and wanted.type == ""
+    assert recorded(state) == recorded(reported(state)) == CLOSING
     assert recorded(reported(state, is_closed=True)) == NONE
 
 
-def test_disabling_external_access_waits_for_former_leader():
-    state = reported(exposed("false", CLOSING, keepers=(H1,)), is_closed=True)
-    assert recorded(state) == CLOSING
-    # The former leader's pod agent may have created a Service since the report.
-    assert recorded(exposed("false", CLOSING, keepers=(), base=state)) == CLOSING
-    former = exposed(keepers=(H1,), base=at_rest(host=H1, is_leader=False))
-    assert list(external_access.unit_steps(former)) == [SetUnitData(c.EXPOSURE_KEY, "")]
-    outdated = former.with_pod(sentinel=replace(former.pod.sentinel, current=False))
-    assert list(external_access.unit_steps(outdated)) == []
+def test_disabling_external_access_waits_for_former_leader_of_previous_version():
+    assert recorded(reported(exposed("false", CLOSING, keepers=(H1,)), is_closed=True)) == CLOSING
+    refreshed = exposed(keepers=(H1,), base=at_rest(host=H1, is_leader=False))
+    assert list(external_access.unit_steps(refreshed)) == [SetUnitData(c.EXPOSURE_KEY, "")]
 
 
 def test_passwordless_access_prevents_exposure():
-    state = replace(with_old_client(exposed(record=NONE, keepers=())), credentials=OPENED)
-    assert recorded(state) == NONE and for_agent(state) is None
+    state = replace(with_old_client(exposed(record=NONE)), credentials=OPENED)
+    assert recorded(state) == NONE and not turn.is_needed(state)
     assert shown(state) == ("blocked", messages.EXPOSE_WHILE_OPEN.format(apps="old"))
 
 
 def test_passwordless_access_wins_if_requested_with_exposure():
-    state = with_old_client(exposed(record=NONE, keepers=()))
+    state = with_old_client(exposed(record=NONE))
     assert opens_redis(state) and recorded(state) == NONE
 
 
 def test_exposure_waits_until_all_units_require_password():
-    state = exposed(record=NONE, keepers=())
+    state = exposed(record=NONE)
     assert recorded(replace(state, credentials=OPENED)) == NONE
     assert recorded(replace(state, clients=ClientsView(was_open=True))) == NONE
     state, serials = replace(state, credentials=CLOSED), dict.fromkeys((H0, H1), CLOSED.serial)

@@ -12,9 +12,10 @@ from msgspec.structs import replace
 
 from core.parsers.options import OPTIONS, Config
 from core.state import ClusterState
-from core.values.maintenance import MaintenanceView, SharedNode
+from core.values.maintenance import MaintenanceView, ObjectsRecord
 from decisions import advice
 from decisions.clients import redis_clients
+from decisions.cluster import placement
 from decisions.sizes import sizing
 from tests.unit.support.states import H0, at_rest, with_redis
 from workload import agent_reports, pod_files
@@ -144,8 +145,8 @@ def test_each_unmet_item_has_its_command(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(redis_clients, "anonymous_apps", lambda _: ("shop",))
     state = at_rest().with_volume(size_bytes=GIB)
     state = with_redis(state, h0=replace(state.redis[H0], settings={"maxmemory": str(3 * GIB)}))
-    node = SharedNode("node-0", ("redis-k8s-0", "redis-k8s-1"), is_only_node=False)
-    view = MaintenanceView(is_forbidden=True, shared_node=node)
+    nodes = {"redis-k8s-0": "node-0", "redis-k8s-1": "node-0"}
+    view = MaintenanceView(is_forbidden=True, nodes=nodes, is_model_spread=True)
     state = replace(state, planned=state.planned[:2], maintenance=view)
     lines = advice.action_results(state, has_store=False)["advice"].splitlines()
     assert [line.partition(": juju ")[2].partition(" $")[0] for line in lines] == [
@@ -162,6 +163,19 @@ def test_each_unmet_item_has_its_command(monkeypatch: pytest.MonkeyPatch):
 
 
 def test_advice_names_a_budget_that_replaces_the_charms():
-    state = replace(at_rest(), maintenance=MaintenanceView(other_budget="team"))
+    state = replace(at_rest(), objects=ObjectsRecord(other_budget="team"))
     first = advice.action_results(state, has_store=True)["advice"].splitlines()[0]
     assert "PodDisruptionBudget team" in first and "delete it" in first
+
+
+@pytest.mark.parametrize(
+    ("nodes", "is_shared"),
+    [("a", False), ("aa", True), ("ab", False), ("aba", True), ("a-b", False), ("aabb", False)],
+)
+def test_node_is_shared_if_it_has_a_majority_of_several_units(nodes: str, is_shared: bool):
+    planned = tuple(f"redis-k8s-{number}.endpoints" for number in range(len(nodes)))
+    pods = {f"redis-k8s-{number}": node for number, node in enumerate(nodes) if node != "-"}
+    state = replace(reported(nodes=pods | {"redis-k8s-9": "a"}), planned=planned)
+    assert bool(placement.note(state)) == is_shared and placement.warning(state) is None
+    larger = replace(state, objects=ObjectsRecord(has_other_nodes=True))
+    assert bool(placement.warning(larger)) == is_shared

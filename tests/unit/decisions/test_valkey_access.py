@@ -17,6 +17,7 @@ from core.state import ClientsView, ClusterState
 from core.steps import SetAppData
 from core.values import valkey_interface
 from core.values.access import Mode, ServedCertificate, TlsRecord, TlsView
+from core.values.maintenance import ObjectsRecord
 from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
@@ -54,7 +55,6 @@ VALUES = {
     valkey_interface.RESOURCE: "shop:*",
     valkey_interface.SALT: "salt",
     valkey_interface.ENDPOINTS: f"{NAME}:6379",
-    valkey_interface.READ_ONLY: f"{H1}:6379,{H2}:6379",
     valkey_interface.SENTINELS: ",".join(f"{host}:26379" for host in HOSTS),
     valkey_interface.MODE: "sentinel",
     valkey_interface.VERSION: "7.0.15",
@@ -150,8 +150,10 @@ def test_read_only_endpoint_is_replicas_service_while_it_exists(service: Service
     assert plan.next_steps(state) == (Reply(1, (replace(ANSWER, values=values),), ()),)
     deleted = replace(state, service=ServiceView(H0))
     assert SetAppData(c.REPLICAS_HOST_KEY, "") in plan.next_steps(deleted)
-    assert primary_service.replica_hosts(state, c.PLAIN_PORT) == [H1, H2]
-    assert primary_service.replica_hosts(replace(state, planned=(H0,)), c.REDIS_PORT) == []
+    assert primary_service.replicas_host(replace(state, planned=(H0,)), c.REDIS_PORT) is None
+    assert primary_service.replicas_host(state, c.PLAIN_PORT) is None
+    with_plain = replace(state, objects=ObjectsRecord(has_plain_service=True))
+    assert primary_service.replicas_host(with_plain, c.PLAIN_PORT) == f"{host}-plain"
 
 
 def test_single_unit_publishes_no_read_only_endpoints():

@@ -26,7 +26,7 @@ from core.values.access import PLAIN, Mode, MutualTlsView, ServedCertificate, Tl
 from core.values.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
 from core.values.failover_quorum import QuorumReport, QuorumView, UnsafeFailover
 from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
-from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize
+from core.values.maintenance import MaintenanceView, ObjectsRecord, Phase, Refresh, Resize
 from core.values.nodes import KnownReplica, Logins
 from core.values.pod import (
     AofDamage,
@@ -886,7 +886,7 @@ APPLICATION["maintenance"] = [
         replace(
             at_rest(),
             config=Config(volume_bytes=2**30),
-            maintenance=MaintenanceView(volume=Resize(2**30, "growing", "redis-k8s-1")),
+            objects=ObjectsRecord(volume=Resize(2**30, "growing", "redis-k8s-1")),
         ),
     ),
 ]
@@ -1200,11 +1200,11 @@ def test_certificate_expiry_warns_one_week_ahead(days: float, warns: bool):
 
 
 def test_refused_size_hides_no_fault():
-    view = MaintenanceView(volume=Resize(2**30, "not-expandable"))
+    view = ObjectsRecord(volume=Resize(2**30, "not-expandable"))
 
     def refused(state: ClusterState) -> ops.StatusBase:
         config = replace(state.config, volume_bytes=2**30)
-        return app_status(replace(state, config=config, maintenance=view))
+        return app_status(replace(state, config=config, objects=view))
 
     fenced = with_remote_primary(settings=FENCE)
     for state in (waits_for_evidence(), fenced):

@@ -174,7 +174,8 @@ def test_requirer_library_reads_response(juju: Juju, served: FakeUsers):
     assert read.password == juju_password(juju, f"{USER}-password")
     # Clients put the whole field into a URL, so it must be a single endpoint.
     assert read.endpoints == PRIMARY
-    assert read.read_only_endpoints == f"{host(1)}:6379,{host(2)}:6379"
+    # No Service follows the replicas, and the host of a pod would not stay true.
+    assert read.read_only_endpoints is None
     assert read.sentinel_endpoints == ",".join(f"{host(n)}:26379" for n in range(3))
     assert (read.mode, read.version) == ("sentinel", "7.0.15")
     # The response survives a round trip through the library's model.
@@ -199,7 +200,6 @@ def test_v0_request_gets_flat_response(juju: Juju, nodes: FakeUsers):
         "database": "shop",
         "resource": "shop",
         "endpoints": PRIMARY,
-        "read-only-endpoints": f"{host(1)}:6379,{host(2)}:6379",
         "sentinel-endpoints": ",".join(f"{host(n)}:26379" for n in range(3)),
         "mode": "sentinel",
         "version": "7.0.15",

@@ -11,8 +11,9 @@ from msgspec.structs import replace
 
 from core.state import ClusterState
 from core.values.exposure import ExposureRecord, ExposureView, ExternalReport
+from core.values.maintenance import ObjectsRecord
 from decisions.clients import external_access
-from tests.unit.support.states import H0, at_rest
+from tests.unit.support.states import at_rest
 
 PRIMARY, REPLICAS = ("203.0.113.1:6379",), ("lb.example.com:6379",)
 ASKED = ExposureRecord("LoadBalancer")
@@ -23,7 +24,7 @@ CLOSING = ExposureRecord(is_closing=True)
 def exposed(
     option: str = "loadbalancer",
     record: ExposureRecord = OPEN,
-    keepers: tuple[str, ...] = (H0,),
+    keepers: tuple[str, ...] = (),
     base: ClusterState | None = None,
 ) -> ClusterState:
     state = base or at_rest()
@@ -34,8 +35,9 @@ def exposed(
 
 
 def reported(state: ClusterState, **fields: Any) -> ClusterState:
-    """Add the pod agent's report on the requested external Services to a state."""
+    """Add what a hook has seen of the requested external Services to a state."""
     wanted = external_access.services(state)
     assert wanted
     report = ExternalReport(wanted.id, **fields)
-    return replace(state, service=replace(state.service, external=report))
+    exposure = replace(state.exposure, report=report)
+    return replace(state, exposure=exposure, objects=ObjectsRecord(external=report))

@@ -10,8 +10,7 @@ import json
 import pytest
 
 from core.values.backups import RestorePhase, RestoreStatus
-from core.values.exposure import ExternalReport
-from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize, SharedNode
+from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize
 from core.values.pod import (
     AofDamage,
     Image,
@@ -108,28 +107,27 @@ def test_sentinel_status_has_only_plausible_failover(time_s: int, led: str):
 
 
 def test_helpers_status_is_decoded():
-    external = {"id": "i", "isKnown": False, "isClosed": True, "primary": ["a:1"], "replicas": []}
-    external |= {"pending": "p", "needsTrust": True, "error": "e" * 999, "isRefused": True}
-    service = {"leadsTo": H1, "error": "e", "forbidden": True, "external": external}
+    service = {"leadsTo": H1, "error": "e", "forbidden": True}
     service |= {"hasExternal": True, "isPublic": True, "hasReplicas": True}
     refresh = {"phase": "paused", "pod": "a", "refreshed": ["b"], "pods": 3, "oldImage": "i"}
     refresh |= {"ahead": ["c"], "withoutHooks": ["d"], "keepsCharm": True, "option": "memory"}
     maintenance = {
         "forbidden": True,
         "refresh": refresh,
-        "sharedNode": {"name": "n", "pods": ["a"], "isOnlyNode": True},
-        "otherBudget": "own",
+        "statefulSet": "uid",
+        "nodes": {"a": "n"},
+        "isModelSpread": True,
         "memory": {"wanted": 2, "cause": "c", "pod": "a", "bytes": 1, "detail": "a\n b"},
     }
     text = json.dumps({"service": service, "maintenance": maintenance})
     found = agent_reports.helpers_status(text)
-    report = ExternalReport("i", False, True, ("a:1",), (), "p", True, "e" * 200, True)
-    assert found.service == ServiceView(H1, "e", True, report, True, True, True)
+    assert found.service == ServiceView(H1, "e", True, True, True, True)
     assert found.maintenance == MaintenanceView(
         is_forbidden=True,
         refresh=Refresh(Phase.PAUSED, "a", ("b",), 3, "i", ("c",), ("d",), True, "memory"),
-        shared_node=SharedNode("n", ("a",), True),
-        other_budget="own",
+        stateful_set="uid",
+        nodes={"a": "n"},
+        is_model_spread=True,
         memory=Resize(2, "c", "a", 1, "a b"),
     )
 

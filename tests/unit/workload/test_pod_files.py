@@ -64,7 +64,7 @@ def test_every_key_of_cluster_json_is_field_in_agent(monkeypatch: pytest.MonkeyP
     text = by_path(pod_files.sentinel_files(state, IMAGE))[c.CLUSTER_JSON].text
     # Go ignores the case of a key, and silently drops an unknown one.
     keys = set(re.findall(r'"(\w+)":', text.lower()))
-    assert {"isprimaryonly", "isformer", "requiresclientcert", "volumebytes"} <= keys
+    assert {"isformer", "requiresclientcert"} <= keys
     assert keys <= set(re.findall(r"\w+", structs.lower()))
 
 

@@ -23,9 +23,8 @@ var suffixes = map[string]float64{
 type Resource string
 
 const (
-	CPU     Resource = "cpu"
-	Memory  Resource = "memory"
-	Storage Resource = "storage"
+	CPU    Resource = "cpu"
+	Memory Resource = "memory"
 )
 
 // Quantity returns an amount in millicores or whole MiB.
@@ -58,7 +57,7 @@ type Amounts map[Resource]Quantity
 // Of returns the amount of a resource, or 0 if there is none.
 func (a Amounts) Of(r Resource) int { return r.Amount(a[r]) }
 
-// Resources is what a container or a claim asks for.
+// Resources is what a container asks for.
 type Resources struct{ Requests, Limits Amounts }
 
 // Container is a container of a pod or pod template.
@@ -81,10 +80,9 @@ func (s PodSpec) Demand(r Resource, containers ...string) (sum Demand) {
 	return sum
 }
 
-// Condition is a condition of a pod or claim.
+// Condition is a condition of a pod.
 type Condition struct {
 	Type, Status, Message string
-	LastTransitionTime    time.Time
 }
 
 // Conditions is the list in an object's status.
@@ -96,27 +94,6 @@ func (c Conditions) Find(kind, status string) *Condition {
 		return &found
 	}
 	return nil
-}
-
-// Claim is a PersistentVolumeClaim.
-type Claim struct {
-	Metadata Metadata
-	Spec     struct{ Resources Resources }
-	Status   struct {
-		Phase      string
-		Capacity   Amounts // raised only once the file system has grown
-		Conditions Conditions
-	}
-}
-
-// Mounts reports whether the pod uses a claim.
-func (p Pod) Mounts(claim Claim) bool {
-	for _, each := range p.Spec.Volumes {
-		if each.PersistentVolumeClaim.ClaimName == claim.Metadata.Name {
-			return true
-		}
-	}
-	return false
 }
 
 // Quota is a ResourceQuota.
@@ -164,27 +141,7 @@ type LimitRange struct {
 	}
 }
 
-// Node is a subset of the Kubernetes Node object.
-type Node struct {
-	Metadata Metadata
-	Spec     struct{ Unschedulable bool }
-	Status   struct{ Allocatable Amounts }
-}
-
 // The methods below require "juju trust".
-
-// Claims returns the claims of the namespace. Those of imported volumes lack the application's label.
-func (k *Client) Claims(ctx context.Context) ([]Claim, error) {
-	return items[Claim](ctx, k, "persistentvolumeclaims")
-}
-
-// ResizeClaim sets the requested size. It fails if the claim has changed since it was read.
-func (k *Client) ResizeClaim(ctx context.Context, claim Claim, bytes int) error {
-	return k.Patch(ctx, "persistentvolumeclaims/"+claim.Metadata.Name, Fields{
-		"metadata": Fields{"resourceVersion": claim.Metadata.ResourceVersion},
-		"spec":     Fields{"resources": Fields{"requests": Fields{"storage": Storage.Quantity(bytes)}}},
-	})
-}
 
 // Quotas returns the ResourceQuotas of the namespace.
 func (k *Client) Quotas(ctx context.Context) ([]Quota, error) {
@@ -212,16 +169,6 @@ func (k *Client) WhyNotCreated(ctx context.Context, set StatefulSet, pod string)
 		}
 	}
 	return cause, err
-}
-
-// Nodes returns the nodes of the cluster.
-func (k *Client) Nodes(ctx context.Context) ([]Node, error) {
-	return items[Node](ctx, k, "/api/v1/nodes")
-}
-
-// PodsOn returns the pods of all namespaces on a node.
-func (k *Client) PodsOn(ctx context.Context, node string) ([]Pod, error) {
-	return items[Pod](ctx, k, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+node))
 }
 
 // strategicPatch is a request body that merges containers by name. A JSON merge patch would replace their list.

@@ -24,12 +24,28 @@ type Metadata struct {
 	DeletionTimestamp string // empty unless the object is being deleted
 }
 
+// HasLabels reports whether the object has all of these labels.
+func (m Metadata) HasLabels(wanted map[string]string) bool {
+	for key, value := range wanted {
+		if found, exists := m.Labels[key]; !exists || found != value {
+			return false
+		}
+	}
+	return true
+}
+
 // PodSpec is the spec of a pod or pod template.
 type PodSpec struct {
 	NodeName       string // empty until the pod is scheduled
 	Containers     []Container
 	InitContainers []struct{ Args []string }
 	Volumes        []struct{ PersistentVolumeClaim struct{ ClaimName string } }
+
+	NodeSelector map[string]string
+	Tolerations  []Toleration
+	Affinity     struct {
+		NodeAffinity struct{ RequiredDuringSchedulingIgnoredDuringExecution *NodeSelector }
+	}
 
 	ActiveDeadlineSeconds int
 	PriorityClassName     string
@@ -52,7 +68,6 @@ type Pod struct {
 	Status   struct {
 		Phase             string
 		Conditions        Conditions
-		HostIP            string
 		PodIPs            []struct{ IP string }
 		ContainerStatuses []containerStatus
 	}
@@ -180,50 +195,6 @@ func (s StatefulSet) IsUpdating() bool {
 	return s.Status.CurrentRevision != s.Status.UpdateRevision || s.Status.UpdatedReplicas < s.Status.Replicas || s.IsOnDelete()
 }
 
-// Budget is a PodDisruptionBudget.
-type Budget struct {
-	Metadata Metadata
-	Spec     struct {
-		MaxUnavailable any // a number or a percentage
-		Selector       *Selector
-	}
-}
-
-// Selector selects objects by their labels.
-type Selector struct {
-	MatchLabels      map[string]string `json:"matchLabels"`
-	MatchExpressions []Requirement     `json:"matchExpressions"`
-}
-
-// Requirement is a condition on one label.
-type Requirement struct {
-	Key      string   `json:"key"`
-	Operator string   `json:"operator"`
-	Values   []string `json:"values,omitempty"`
-}
-
-// Matches reports whether the selector matches these labels. A nil selector matches nothing; an empty selector matches
-// everything.
-func (s *Selector) Matches(labels map[string]string) bool {
-	if s == nil {
-		return false
-	}
-	for key, value := range s.MatchLabels {
-		if found, exists := labels[key]; !exists || found != value {
-			return false
-		}
-	}
-	for _, each := range s.MatchExpressions {
-		value, exists := labels[each.Key]
-		isIn := exists && slices.Contains(each.Values, value)
-		holds := map[string]bool{"In": isIn, "NotIn": !isIn, "Exists": exists, "DoesNotExist": !exists} // codespell:ignore
-		if !holds[each.Operator] {
-			return false
-		}
-	}
-	return true
-}
-
 // Pods returns the pods of the application.
 func (k *Client) Pods(ctx context.Context) ([]Pod, error) {
 	return items[Pod](ctx, k, k.ofApp("pods"))
@@ -251,12 +222,6 @@ func (k *Client) ExpirePod(ctx context.Context, pod Pod) error {
 }
 
 // The methods below require "juju trust".
-
-// HasSeveralNodes reports whether the cluster has more than one node.
-func (k *Client) HasSeveralNodes(ctx context.Context) (bool, error) {
-	nodes, err := items[struct{}](ctx, k, "/api/v1/nodes?limit=2")
-	return len(nodes) > 1, err
-}
 
 // StatefulSet returns the application's StatefulSet.
 func (k *Client) StatefulSet(ctx context.Context) (set StatefulSet, err error) {
@@ -303,49 +268,6 @@ func (k *Client) DeletePod(ctx context.Context, pod Pod, skipsGrace bool) error 
 		options["gracePeriodSeconds"] = 1
 	}
 	return k.do(ctx, "DELETE", "pods/"+pod.Metadata.Name, options, nil)
-}
-
-const budgets = "poddisruptionbudgets"
-
-// Budgets returns all PodDisruptionBudgets in the namespace.
-func (k *Client) Budgets(ctx context.Context) ([]Budget, error) {
-	return items[Budget](ctx, k.inGroup("policy"), budgets)
-}
-
-// CreateBudget creates a PodDisruptionBudget.
-func (k *Client) CreateBudget(ctx context.Context, metadata, spec Fields) error {
-	budget := Fields{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": spec}
-	return k.inGroup("policy").Create(ctx, budgets, budget)
-}
-
-// PatchBudget patches the spec of a PodDisruptionBudget. It fails if the budget has changed since it was read.
-func (k *Client) PatchBudget(ctx context.Context, budget Metadata, spec Fields) error {
-	change := Fields{"metadata": Fields{"resourceVersion": budget.ResourceVersion}, "spec": spec}
-	return k.inGroup("policy").Patch(ctx, budgets+"/"+budget.Name, change)
-}
-
-// DeleteBudget deletes a PodDisruptionBudget.
-func (k *Client) DeleteBudget(ctx context.Context, name string) error {
-	return k.inGroup("policy").do(ctx, "DELETE", budgets+"/"+name, nil, nil)
-}
-
-// AdoptService sets the owner of a Service. It fails if the Service has changed since it was read.
-func (k *Client) AdoptService(ctx context.Context, service Metadata, owner StatefulSet) error {
-	return k.Patch(ctx, "services/"+service.Name, ownerPatch(service, owner))
-}
-
-// AdoptBudget sets the owner of a PodDisruptionBudget. It fails if the budget has changed since it was read.
-func (k *Client) AdoptBudget(ctx context.Context, budget Metadata, owner StatefulSet) error {
-	return k.inGroup("policy").Patch(ctx, budgets+"/"+budget.Name, ownerPatch(budget, owner))
-}
-
-// ownerPatch returns a patch that gives an object the same owner reference as the StatefulSet's pods.
-func ownerPatch(object Metadata, owner StatefulSet) Fields {
-	reference := Fields{
-		"apiVersion": "apps/v1", "kind": "StatefulSet", "name": owner.Metadata.Name, "uid": owner.Metadata.UID,
-		"controller": true, "blockOwnerDeletion": true,
-	}
-	return Fields{"metadata": Fields{"resourceVersion": object.ResourceVersion, "ownerReferences": []Fields{reference}}}
 }
 
 // inGroup returns a client for another API group, with the same connections.

@@ -1,19 +1,18 @@
-// Package maintenance is the loop in which every agent looks after the StatefulSet, its pods and what belongs to them, and reports
-// to the charm. The packages that it calls have the rules.
+// Package maintenance is the loop in which every agent looks after the StatefulSet and its pods, and reports to the charm.
+// The packages that it calls have the rules.
 package maintenance
 
 import (
 	"context"
 	"errors"
+	"maps"
 	"reflect"
+	"slices"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/juju/notify"
-	"pod-agent/internal/k8s/budget"
 	"pod-agent/internal/k8s/kube"
-	"pod-agent/internal/k8s/owner"
-	"pod-agent/internal/k8s/placement"
 	"pod-agent/internal/k8s/probe"
 	"pod-agent/internal/k8s/refresh"
 	"pod-agent/internal/k8s/sizing"
@@ -27,7 +26,7 @@ const (
 	// second pod as soon as the first pod is ready.
 	activeInterval   = time.Second
 	observerInterval = 5 * time.Second
-	// Interval between checks of the pods, their nodes, the disruption budget and the owner references.
+	// Interval between checks of the pods.
 	nodesInterval = 15 * time.Second
 	// Time within which Kubernetes stops a pod that the partition has released.
 	signalWait = 10 * time.Second
@@ -35,28 +34,28 @@ const (
 
 // Report is the maintenance state that the charm shows in its status.
 type Report struct {
-	Forbidden  bool                  `json:"forbidden"`  // Kubernetes denies access to the StatefulSet
-	Refresh    *refresh.Refresh      `json:"refresh"`    // progress of a refresh that the StatefulSet partition controls, or nil
-	SharedNode *placement.SharedNode `json:"sharedNode"` // the Kubernetes node that runs a majority of the units, or nil
+	Forbidden bool             `json:"forbidden"` // Kubernetes denies access to the StatefulSet
+	Refresh   *refresh.Refresh `json:"refresh"`   // progress of a refresh that the StatefulSet partition controls, or nil
 
-	OtherBudget string `json:"otherBudget,omitempty"` // a user's PodDisruptionBudget that replaces the charm's
-	LacksCPU    bool   `json:"lacksCpu,omitempty"`    // nothing requests CPU for this pod's Redis
+	StatefulSet   string            `json:"statefulSet,omitempty"`   // its UID, once Kubernetes has allowed reading it
+	Nodes         map[string]string `json:"nodes,omitempty"`         // the node of each pod of the application
+	IsModelSpread bool              `json:"isModelSpread,omitempty"` // the pods of the model run on more than one node
+	LacksCPU      bool              `json:"lacksCpu,omitempty"`      // nothing requests CPU for this pod's Redis
 
 	Memory *sizing.Resize `json:"memory,omitempty"` // why the memory option is not in effect, or nil
 	CPU    *sizing.Resize `json:"cpu,omitempty"`    // the same for cpu
-	Volume *sizing.Resize `json:"volume,omitempty"` // the same for volume-size
+	Volume *sizing.Resize `json:"volume,omitempty"` // why the pods do not restart for volume-size
 }
 
 // controller holds the state of the maintenance loop.
 type controller struct {
-	cluster                            *config.Cluster
-	api                                *kube.Client
-	statefulSet, budget, nodes, owners denialBackoff
-	published                          Report
-	write                              func(Report)
-	isBudgetOutdated                   bool // the last change of the budget met a conflict
-	size                               sizeState
-	failures                           errlog.Log
+	cluster     *config.Cluster
+	api         *kube.Client
+	statefulSet denialBackoff
+	published   Report
+	write       func(Report)
+	size        sizeState
+	failures    errlog.Log
 }
 
 // Run runs the maintenance loop until ctx is done.
@@ -75,9 +74,8 @@ func Run(ctx context.Context, cluster *config.Cluster, write func(Report)) {
 		}
 		if k.api != nil {
 			k.syncRefresh(ctx, &report)
-			if areNodesDue || report.Forbidden != k.published.Forbidden || k.isBudgetOutdated && !report.Forbidden {
+			if areNodesDue || report.Forbidden != k.published.Forbidden {
 				k.syncPods(ctx, &report)
-				k.syncOwners(ctx, report)
 			}
 		}
 		k.publish(report)
@@ -112,32 +110,17 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
 		set, progress, err := refresh.Reconcile(ctx, k.api, k.cluster, probe.Pod, &k.failures)
 		if err == nil {
-			report.Forbidden, report.Refresh = false, progress
+			report.Forbidden, report.StatefulSet, report.Refresh = false, set.Metadata.UID, progress
 			k.syncSize(ctx, set, report)
 		}
 		return err
 	})
 	if errors.Is(err, kube.ErrForbidden) {
 		// Without "juju trust" the StatefulSet partition cannot be managed. That is a supported setup, not an error.
-		report.Forbidden, report.Refresh, report.Memory, report.CPU, report.Volume = true, nil, nil, nil, nil
+		report.Forbidden, report.StatefulSet, report.Refresh, report.Memory, report.CPU, report.Volume = true, "", nil, nil, nil, nil
 		return
 	}
 	k.failures.Record(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
-}
-
-func (k *controller) syncBudget(ctx context.Context, pods []kube.Pod, report *Report) {
-	err := k.budget.try(func() error {
-		budgets, err := k.api.Budgets(ctx)
-		if err != nil {
-			return err
-		}
-		report.OtherBudget = budget.Other(k.cluster, budgets, pods)
-		return budget.Reconcile(ctx, k.api, k.cluster, budgets, pods)
-	})
-	// After a conflict, another agent or the disruption controller has written first. The next pass reads the new state.
-	if k.isBudgetOutdated = kube.IsOutdated(err); !k.isBudgetOutdated {
-		k.failures.Record(err, "nodes: the disruption budget cannot be reconciled")
-	}
 }
 
 func (k *controller) syncPods(ctx context.Context, report *Report) {
@@ -147,49 +130,32 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 	}
 	own, exists := kube.FindPod(pods, config.PodOf(k.cluster.Host))
 	report.LacksCPU = exists && own.Spec.Demand(kube.CPU, kube.RedisContainer).Request == 0
-	if !report.Forbidden {
-		k.syncBudget(ctx, pods, report)
-	}
 	if report.Refresh == nil {
 		err := refresh.HandleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
 		k.failures.Record(err, "refresh: old pods cannot be checked or replaced; trying again")
 	}
-	shared := placement.FindSharedNode(pods, k.cluster.Peers)
-	if shared != nil {
-		shared.IsOnlyNode, err = k.isOnlyNode(ctx, shared.Name, pods, !report.Forbidden)
-		k.failures.Record(err, "nodes: they cannot be counted; trying again")
+	nodes := nodesOf(pods)
+	if len(nodes) > 1 && !isSpread(nodes) {
+		pods, err = k.api.PodsOfModel(ctx)
+		k.failures.Record(err, "nodes: the pods of the model cannot be listed; trying again")
 	}
 	if err == nil {
-		report.SharedNode = shared
+		report.Nodes, report.IsModelSpread = nodes, isSpread(nodesOf(pods))
 	}
 }
 
-// syncOwners restores missing owner references. Every unit does this, because the lowest-numbered unit may be down.
-func (k *controller) syncOwners(ctx context.Context, report Report) {
-	if !report.Forbidden {
-		err := k.owners.try(func() error { return owner.Restore(ctx, k.api, k.cluster) })
-		k.failures.Record(err, "owner: the owner reference cannot be restored on the Services and the disruption budget")
-	}
-}
-
-// isOnlyNode reports whether the named Kubernetes node is the only node in the cluster. Without "juju trust" nodes cannot be
-// listed, so it reports instead whether all pods of the Juju model run on that node.
-func (k *controller) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, isTrusted bool) (bool, error) {
-	if !placement.AllRunOn(name, pods) {
-		return false, nil
-	}
-	if isTrusted {
-		var hasSeveral bool
-		err := k.nodes.try(func() (err error) {
-			hasSeveral, err = k.api.HasSeveralNodes(ctx)
-			return err
-		})
-		if !errors.Is(err, kube.ErrForbidden) {
-			return !hasSeveral, err
+func nodesOf(pods []kube.Pod) map[string]string {
+	nodes := map[string]string{}
+	for _, pod := range pods {
+		if pod.Spec.NodeName != "" {
+			nodes[pod.Metadata.Name] = pod.Spec.NodeName
 		}
 	}
-	pods, err := k.api.PodsOfModel(ctx)
-	return placement.AllRunOn(name, pods), err
+	return nodes
+}
+
+func isSpread(nodes map[string]string) bool {
+	return len(slices.Compact(slices.Sorted(maps.Values(nodes)))) > 1
 }
 
 // publish writes the report if it has changed, and notifies the charm if the change affects a status.
@@ -202,6 +168,8 @@ func (k *controller) publish(report Report) {
 	k.write(report)
 	if !reflect.DeepEqual(report.statusFields(k.cluster), before.statusFields(k.cluster)) {
 		time.AfterFunc(report.noticeDelay(k.cluster), func() { notify.Charm(notify.Now) })
+	} else if report.concernsLeader(before) {
+		time.AfterFunc(report.noticeDelay(k.cluster), func() { notify.Charm(notify.IfWatched) })
 	}
 }
 
@@ -217,9 +185,12 @@ func (r Report) noticeDelay(c *config.Cluster) time.Duration {
 // statusFields returns the report with only the values that affect a Juju status.
 func (r Report) statusFields(c *config.Cluster) Report {
 	r.Forbidden = r.Forbidden && (c.PauseAfter.Pauses() || c.HasSize())
-	r.OtherBudget, r.LacksCPU = "", false
-	if r.SharedNode != nil && r.SharedNode.IsOnlyNode {
-		r.SharedNode = nil
-	}
+	r.StatefulSet, r.Nodes, r.IsModelSpread, r.LacksCPU = "", nil, false, false
 	return r
+}
+
+// concernsLeader reports whether trust has arrived, the StatefulSet was recreated, or a pod has another node.
+func (r Report) concernsLeader(before Report) bool {
+	hasMoved := r.IsModelSpread != before.IsModelSpread || r.IsModelSpread && !maps.Equal(r.Nodes, before.Nodes)
+	return r.StatefulSet != "" && r.StatefulSet != before.StatefulSet || before.Nodes != nil && hasMoved
 }

@@ -23,3 +23,25 @@ func TestOnlyPodThatIsAboutToStopDelaysItsNotice(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderIsWokenForTrustAndMovedPods(t *testing.T) {
+	on := func(node string, isSpread bool) Report {
+		return Report{Nodes: map[string]string{"db-0": "a", "db-1": node}, IsModelSpread: isSpread}
+	}
+	for _, each := range []struct {
+		name        string
+		before, now Report
+		want        bool
+	}{
+		{"first look without trust", Report{}, on("b", true), false},
+		{"new pod on the only node", Report{Nodes: map[string]string{"db-0": "a"}}, on("a", false), false},
+		{"pod has moved", on("b", true), on("c", true), true},
+		{"all on one node", on("b", true), on("a", false), true},
+		{"trust", Report{Forbidden: true}, Report{StatefulSet: "1"}, true},
+		{"recreated", Report{StatefulSet: "1"}, Report{StatefulSet: "2"}, true},
+	} {
+		if each.now.concernsLeader(each.before) != each.want {
+			t.Errorf("%s: want %v", each.name, each.want)
+		}
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/k8s/claims"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/probe"
 	"pod-agent/internal/k8s/resources"
@@ -15,9 +14,9 @@ import (
 
 // sizeInputs are the values whose change is acted on at once.
 type sizeInputs struct {
-	uid                 string
-	memory, cpu, volume int
-	maxMemory           config.MaxMemory
+	uid, restart string
+	memory, cpu  int
+	maxMemory    config.MaxMemory
 }
 
 // sizeState is the part of the maintenance loop's state that concerns sizes.
@@ -26,14 +25,13 @@ type sizeState struct {
 	checkedAt  time.Time
 	turns      resources.Turns
 	waitsSince time.Time
-	claims     claims.Grower
 }
 
 func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report *Report) {
 	c, state := k.cluster, &k.size
-	inputs := sizeInputs{set.Metadata.UID, c.MemoryBytes, c.Millicores, c.VolumeBytes, c.MaxMemory}
+	inputs := sizeInputs{set.Metadata.UID, set.Metadata.Annotations[config.RestartRequest], c.MemoryBytes, c.Millicores, c.MaxMemory}
 	due := state.turns.Due(c, set)
-	if !c.HasSize() && len(due) == 0 && !(sizing.WasResized(set) && set.IsUpdating()) {
+	if !c.HasSize() && inputs.restart == "" && len(due) == 0 && !(sizing.WasResized(set) && set.IsUpdating()) {
 		report.Memory, report.CPU, report.Volume, state.checked = nil, nil, nil, inputs
 		return
 	}
@@ -61,8 +59,8 @@ func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report 
 		state.waitsSince = time.Now()
 	}
 	check := sizing.Check{API: k.api, Cluster: c, Set: set, Pods: pods, Probe: probe.Pod}
-	if found, err := state.claims.Sync(ctx, check); succeeded(err, "volume-size") {
-		report.Volume = sizing.Setting{Resource: kube.Storage, Value: c.VolumeBytes}.Blame(found)
+	if found, err := check.RestartForVolumes(ctx); succeeded(err, "volume-size") {
+		report.Volume = found
 	}
 	if memory, cpu, err := resources.Sync(ctx, check, due, time.Since(state.waitsSince)); succeeded(err, "memory or cpu") {
 		report.Memory, report.CPU = memory, cpu

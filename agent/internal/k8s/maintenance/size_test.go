@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"context"
+	"reflect"
 	"testing"
 
 	"pod-agent/internal/config"
@@ -13,7 +14,7 @@ func TestEmptyOptionsLeaveManualLimitsAloneWithoutRequest(t *testing.T) {
 	set, k, report := kube.StatefulSet{}, controller{cluster: &config.Cluster{}}, Report{}
 	limit := kube.Resources{Limits: kube.Amounts{kube.Memory: "1Gi"}}
 	set.Spec.Template.Spec.Containers = []kube.Container{{Name: kube.RedisContainer, Resources: limit}}
-	if k.syncSize(context.Background(), set, &report); report != (Report{}) {
+	if k.syncSize(context.Background(), set, &report); !reflect.DeepEqual(report, Report{}) {
 		t.Errorf("%+v", report)
 	}
 }

@@ -26,6 +26,7 @@ type fixture struct {
 	resizer
 	t       *testing.T
 	lists   map[string]string
+	objects map[string]string // by name
 	probes  []probe.Result
 	patches []string // of the template and the annotations
 	deleted []string
@@ -58,6 +59,8 @@ func (s *fixture) RoundTrip(request *http.Request) (*http.Response, error) {
 		return reply.Result(), cmp.Or(err, json.Unmarshal(patch, &s.Set))
 	case request.Method == "DELETE":
 		s.deleted = append(s.deleted, name)
+	case s.objects[name] != "":
+		body = json.RawMessage(s.objects[name])
 	case name == "db":
 		body = s.Set
 	case request.URL.Query().Has("labelSelector"):

@@ -131,7 +131,7 @@ func (c change) exceededRange(ranges []kube.LimitRange, members []probe.Member) 
 }
 
 // whyNoNode replaces the pods in thought, in the order of the rollout, and reports if one finds no node with enough unrequested
-// memory and CPU. It ignores taints and affinities.
+// memory and CPU. It ignores affinities between pods.
 func (r resizer) whyNoNode(ctx context.Context, members []probe.Member, changes []change) (*sizing.Resize, error) {
 	nodes, err := r.API.Nodes(ctx)
 	if kube.IsRBACDenied(err) {
@@ -139,7 +139,6 @@ func (r resizer) whyNoNode(ctx context.Context, members []probe.Member, changes 
 	} else if err != nil {
 		return nil, err
 	}
-	nodes = slices.DeleteFunc(nodes, func(node kube.Node) bool { return node.Spec.Unschedulable })
 	room := nodeRoom{r.API, members, changes, map[string]requests{}, map[string]bool{}}
 	for _, each := range members {
 		room.add(each.Pod.Spec.NodeName, requestsOf(each.Pod.Spec), 1)
@@ -154,11 +153,33 @@ func (r resizer) whyNoNode(ctx context.Context, members []probe.Member, changes 
 		}
 		if fitsInPlace {
 			room.add(spec.NodeName, wanted, 1)
-		} else if obstacle, err := room.place(ctx, nodes, spec.NodeName, wanted); obstacle != nil || err != nil {
+		} else if usable, err := r.usableNodes(ctx, nodes, spec); err != nil {
+			return nil, err
+		} else if obstacle, err := room.place(ctx, usable, spec.NodeName, wanted); obstacle != nil || err != nil {
 			return obstacle, err
 		}
 	}
 	return nil, nil
+}
+
+// usableNodes returns the nodes on which a pod's replacement could run. It keeps the volumes, and gets the template's rules. Admission
+// may add more rules, which only the pod shows.
+func (r resizer) usableNodes(ctx context.Context, nodes []kube.Node, pod kube.PodSpec) ([]kube.Node, error) {
+	next := r.Set.Spec.Template.Spec
+	next.Tolerations = slices.Concat(next.Tolerations, pod.Tolerations)
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node kube.Node) bool {
+		return !node.Takes(next) || !node.Metadata.HasLabels(pod.NodeSelector)
+	})
+	for _, volume := range pod.Volumes {
+		if claim := volume.PersistentVolumeClaim.ClaimName; claim != "" {
+			affinity, err := r.API.VolumeAffinity(ctx, claim)
+			if err != nil && !kube.IsOutdated(err) && !kube.IsRBACDenied(err) {
+				return nil, err
+			}
+			nodes = slices.DeleteFunc(nodes, func(node kube.Node) bool { return !affinity.Matches(node) })
+		}
+	}
+	return nodes, nil
 }
 
 type requests map[kube.Resource]int

@@ -16,11 +16,11 @@ import (
 const (
 	roleLabel                = "role"
 	primaryRole, replicaRole = "primary", "replica"
-	stageLabel               = "redis-k8s/stage"
+	stageLabel               = config.StageLabel
 	// This label exempts a pod from Juju's admission webhook. While Juju's model operator is down, the webhook delays every pod
 	// update by up to 10 s. The update that adds this label can be delayed too, so agents add it at startup, before any failover.
 	noWebhookLabel = "model.juju.is/disable-webhook"
-	// This annotation lists the pods that JoinedPods does not select; see announceUnjoined.
+	// This annotation lists the pods that have not joined; see announceUnjoined.
 	unjoinedAnnotation = "redis-k8s/unjoined"
 )
 
@@ -46,16 +46,10 @@ type labels = map[string]string
 // StageOf returns the stage in a pod's labels. It is empty before the pod's agent has run.
 func StageOf(pod labels) Stage { return Stage(pod[stageLabel]) }
 
-// JoinedPods selects the application's pods that have joined. A new pod has no role, so it is left out from its creation on,
+// hasJoined reports whether the disruption budget selects a pod. A new pod has no role, so it is left out from its creation on,
 // without any agent having to react.
-func JoinedPods(app string) *kube.Selector {
-	return &kube.Selector{
-		MatchLabels: labels{kube.NameLabel: app},
-		MatchExpressions: []kube.Requirement{
-			{Key: roleLabel, Operator: "Exists"},
-			{Key: stageLabel, Operator: "NotIn", Values: []string{string(noData), string(synced)}}, // codespell:ignore
-		},
-	}
+func hasJoined(pod labels) bool {
+	return pod[roleLabel] != "" && !slices.Contains(strings.Fields(config.UnjoinedStages), pod[stageLabel])
 }
 
 // newLabels returns the labels of each pod that needs relabelling. It covers only the primary, former primaries and this pod; the
@@ -137,8 +131,8 @@ func (k *controller) takeRole(ctx context.Context, api *kube.Client) error {
 
 // announceUnjoined writes the names of the pods that have not joined into an annotation of those that have. Kubernetes recounts a
 // disruption budget only after a change of a pod that the budget selects, so it would not notice a pod that drops out.
-func announceUnjoined(ctx context.Context, api *kube.Client, app string, pods map[string]kube.Pod) error {
-	text, outdated := newAnnouncement(app, pods)
+func announceUnjoined(ctx context.Context, api *kube.Client, pods map[string]kube.Pod) error {
+	text, outdated := newAnnouncement(pods)
 	change := kube.Fields{"metadata": kube.Fields{"annotations": kube.Fields{unjoinedAnnotation: text}}}
 	return cmp.Or(poll.All(outdated, func(name string) error {
 		if err := api.Patch(ctx, "pods/"+name, change); !kube.IsOutdated(err) {
@@ -150,10 +144,10 @@ func announceUnjoined(ctx context.Context, api *kube.Client, app string, pods ma
 
 // newAnnouncement returns the value of unjoinedAnnotation, and the joined pods that lack it. All are kept current: an old value
 // could equal a later one, and a user's own budget may select only some of them, by their role.
-func newAnnouncement(app string, pods map[string]kube.Pod) (text string, outdated []string) {
+func newAnnouncement(pods map[string]kube.Pod) (text string, outdated []string) {
 	var joined, unjoined []string
 	for _, name := range slices.Sorted(maps.Keys(pods)) {
-		if JoinedPods(app).Matches(pods[name].Metadata.Labels) {
+		if hasJoined(pods[name].Metadata.Labels) {
 			joined = append(joined, name)
 		} else {
 			unjoined = append(unjoined, name)

@@ -75,7 +75,7 @@ func TestOnlyJoinedPodsAreSelected(t *testing.T) {
 		"": false, "/no-data": false, "primary/no-data": false, "replica/synced": false, "//old": false,
 		"replica/joined": true, "primary/joined": true, "replica//old": true, "primary//old": true,
 	} {
-		if JoinedPods("db").Matches(labelsOf(text)) != want {
+		if hasJoined(labelsOf(text)) != want {
 			t.Errorf("%q: want %v", text, want)
 		}
 	}
@@ -97,7 +97,7 @@ func TestEveryDropOutChangesAllJoinedPods(t *testing.T) {
 		first := pods["db-0"]
 		first.Metadata.Labels = labelsOf(each.first)
 		pods["db-0"] = first
-		text, outdated := newAnnouncement("db", pods)
+		text, outdated := newAnnouncement(pods)
 		if !slices.Equal(outdated, each.want) {
 			t.Errorf("step %d: %v, want %v", step, outdated, each.want)
 		}

@@ -64,10 +64,9 @@ func (k *controller) narrow(ctx context.Context, api *kube.Client, service *kube
 // the first has moved, so the others would spend their retry on the old primary.
 func onlyPrimaryService(app string, services []kube.Service, primary labels) (own kube.Service, err error) {
 	for _, each := range services {
-		selector := kube.Selector{MatchLabels: each.Spec.Selector}
 		if each.Metadata.Name == app {
 			own = each
-		} else if each.Spec.Selector[roleLabel] == primaryRole && selector.Matches(primary) {
+		} else if each.Spec.Selector[roleLabel] == primaryRole && (kube.Metadata{Labels: primary}).HasLabels(each.Spec.Selector) {
 			return own, fmt.Errorf("the Service %s selects the primary too", each.Metadata.Name)
 		}
 	}

@@ -17,7 +17,7 @@ func TestSelectorIsNarrowedOnlyWithoutAnotherRouteToPrimary(t *testing.T) {
 		"another application": {clusterIP, labels{kube.NameLabel: "cache", roleLabel: primaryRole}, true},
 		"primary":             {clusterIP, labels{kube.NameLabel: "db", roleLabel: primaryRole}, false},
 		"any primary":         {clusterIP, labels{roleLabel: primaryRole}, false},
-		"exposed by the user": {loadBalancer, nil, false},
+		"exposed by the user": {"LoadBalancer", nil, false},
 	} {
 		var own, other kube.Service
 		own.Metadata.Name, own.Spec.Type, other.Spec.Selector = "db", test.ownType, test.other

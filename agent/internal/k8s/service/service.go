@@ -1,4 +1,4 @@
-// Package service manages the pods' role and stage labels, and the internal and external Services.
+// Package service manages the pods' role and stage labels, and the Services that follow the primary.
 //
 // The primary Service selects the pod labelled role=primary. Every pod agent asks the Sentinels which pod is the primary, and
 // updates the labels and Services to match. Routing therefore works as long as one pod can reach the Kubernetes API.
@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -29,6 +30,8 @@ const (
 	createInterval = time.Minute
 	// How long Service updates must keep failing before the charm is told. A refusal is reported at once.
 	reportDelay = 5 * time.Second
+
+	clusterIP = "ClusterIP"
 )
 
 // Report is the routing state of the primary Service, for the charm.
@@ -36,9 +39,10 @@ type Report struct {
 	RoutesTo  string `json:"leadsTo"`            // host that the Service was last seen routing to, if any
 	Error     string `json:"error"`              // why the Service cannot be routed to the current primary; empty on success
 	Forbidden bool   `json:"forbidden"`          // Kubernetes refuses the changes, so the Service is impossible
-	IsPublic  bool   `json:"isPublic,omitempty"` // a user has made the Service reachable from outside the cluster
+	IsPublic  bool   `json:"isPublic,omitempty"` // a user has made a Service with the plain port reachable from outside the cluster
 
 	HasReplicas bool `json:"hasReplicas,omitempty"` // APP-replicas exists, and selects this application's replicas
+	HasExternal bool `json:"hasExternal,omitempty"` // an external Service of the charm exists, perhaps from an earlier deployment
 }
 
 // controller holds the state of the primary Service loop.
@@ -46,7 +50,7 @@ type controller struct {
 	cluster      *config.Cluster
 	standingOf   StandingOf
 	report       Report
-	file         *reportFile
+	write        func(Report)
 	stage        Stage     // of the local Redis; empty until it is known
 	labelled     Stage     // the stage at the last successful reconcile
 	reconciledAt time.Time // time of the last successful reconcile
@@ -56,6 +60,7 @@ type controller struct {
 
 	isPublic    bool            // at the last reconcile that read the Service
 	hasReplicas bool            // likewise
+	hasExternal bool            // likewise
 	downPrimary string          // the last primary that the local Sentinel reported as down, until it is a healthy primary again
 	restores    chan<- struct{} // wakes keepRestored
 
@@ -69,15 +74,13 @@ type controller struct {
 }
 
 // Run reconciles labels and Services until ctx is done and the local Redis has exited.
-func Run(ctx context.Context, cluster *config.Cluster, standingOf StandingOf, write func(Status)) error {
+func Run(ctx context.Context, cluster *config.Cluster, standingOf StandingOf, write func(Report)) error {
 	stopped := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	file := &reportFile{write: write}
 	restores := make(chan struct{}, 1)
 	go keepRestored(ctx, cluster, restores)
-	go (&controller{cluster: cluster, standingOf: standingOf, file: file, restores: restores}).run(ctx)
-	go (&externalController{file: file}).run(ctx, cluster)
+	go (&controller{cluster: cluster, standingOf: standingOf, write: write, restores: restores}).run(ctx)
 	<-stopped
 	for node.LocalRedis(cluster.Reload()).DelaysExit(ctx) {
 		time.Sleep(poll.Short)
@@ -203,12 +206,13 @@ func (k *controller) recordFailure(primary string, err error) {
 // publish writes the report if it has changed, and notifies the charm of every change except that of the primary or of an error's text.
 func (k *controller) publish(report Report) {
 	before := k.report
-	report.IsPublic, report.HasReplicas = k.isPublic, k.hasReplicas
+	report.IsPublic, report.HasReplicas, report.HasExternal = k.isPublic, k.hasReplicas, k.hasExternal
 	if k.report = report; report == before {
 		return
 	}
-	k.file.setPrimary(report)
-	isServiceChanged := report.IsPublic != before.IsPublic || before.RoutesTo != "" && report.HasReplicas != before.HasReplicas
+	k.write(report)
+	isServiceChanged := report.IsPublic != before.IsPublic || report.HasExternal != before.HasExternal ||
+		before.RoutesTo != "" && report.HasReplicas != before.HasReplicas
 	if (report.Error == "") != (before.Error == "") || report.Forbidden != before.Forbidden || isServiceChanged {
 		notify.Charm(notify.Now)
 	}
@@ -251,9 +255,7 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	if err != nil {
 		return err
 	}
-	if own, exists := services[c.App]; exists {
-		k.isPublic = own.Spec.Type != clusterIP
-	}
+	k.noteExposure(services)
 	k.hasOwnSecond = services[c.App+"-primary"].Spec.Selector[kube.NameLabel] == c.App
 	for _, name := range []string{c.App, c.App + "-primary"} {
 		if found, exists := services[name]; name == c.App && found.Spec.Selector[kube.PodNameLabel] == pod.Metadata.Name {
@@ -277,7 +279,7 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 		}
 	}
 	// The routing is right even if this fails, and every agent tries again with its next reconcile.
-	k.failures.Record(announceUnjoined(ctx, api, c.App, pods), "nodes: the disruption budget may still count a pod without data")
+	k.failures.Record(announceUnjoined(ctx, api, pods), "nodes: the disruption budget may still count a pod without data")
 	return nil
 }
 
@@ -287,7 +289,7 @@ func (k *controller) createServices(
 	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Service, pod kube.Pod,
 ) (hasCreatedReplicas bool) {
 	defer api.CloseIdleConnections()
-	for name, role := range internalRoles(c) {
+	for name, role := range map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole} {
 		if _, exists := existing[name]; exists {
 			continue
 		}
@@ -312,16 +314,15 @@ func (k *controller) createServices(
 	return hasCreatedReplicas
 }
 
-// internalRoles maps the names of the agent's internal Services to their roles.
-func internalRoles(c *config.Cluster) map[string]string {
-	return map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole}
-}
-
-// IsOwn reports whether a Service is one that the agent creates. Such Services must be deleted with the application.
-func IsOwn(c *config.Cluster, service kube.Metadata) bool {
-	_, isInternal := internalRoles(c)[service.Name]
-	return isInternal && service.Labels[kube.NameLabel] == c.App ||
-		isOwnExternal(c, service, primaryRole) || isOwnExternal(c, service, replicaRole)
+// noteExposure records which Services are reachable from outside the cluster. Most hooks do not look at Kubernetes.
+func (k *controller) noteExposure(services map[string]kube.Service) {
+	isExposed := func(suffix string) bool {
+		found, exists := services[k.cluster.App+suffix]
+		_, isOwn := found.Metadata.Annotations[config.OwnAnnotations]
+		return exists && found.Spec.Type != clusterIP && (isOwn || !strings.HasSuffix(suffix, "-external"))
+	}
+	k.isPublic = isExposed("") || isExposed(config.PlainSuffix)
+	k.hasExternal = isExposed("-primary-external") || isExposed("-replicas-external")
 }
 
 // serviceSpec returns the spec of a Service for the pods of a role. The primary's Service also routes to a pod that is not marked

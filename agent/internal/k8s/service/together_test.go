@@ -49,7 +49,7 @@ func TestSecondLabelAvoidsTheBeginningOfSync(t *testing.T) {
 }
 
 func TestDisruptionBudgetStillSelectsTarget(t *testing.T) {
-	if !JoinedPods("db").Matches(labelsOf(targetRole + "/joined")) {
+	if !hasJoined(labelsOf(targetRole + "/joined")) {
 		t.Error("it is not selected")
 	}
 }

@@ -1,5 +1,5 @@
-// Package sizing has what the options memory, cpu and volume-size share. Every agent applies them, because any pod may be the one
-// that a wrong size keeps from starting. Pods are replaced by a change of the pod template, so package refresh guards them.
+// Package sizing has what the options memory, cpu and volume-size share. All may replace the pods by a change of the pod template,
+// so package refresh guards them. Every agent takes part, because any pod may be the one that a wrong size keeps from starting.
 package sizing
 
 import (
@@ -24,7 +24,7 @@ type Cause string
 const (
 	Waiting  Cause = "waiting"   // Pod is starting or syncing, so no other pod may stop; with Amount, a cache stays within that limit
 	OnlyCopy Cause = "only-copy" // replacing Pod would discard the only copy of the data
-	Refused  Cause = "refused"   // Kubernetes or the storage driver refuses; Detail has its words
+	Refused  Cause = "refused"   // Kubernetes refuses; Detail has its words
 
 	Constraint     Cause = "constraint"      // Juju's constraint mem or cpu-power sets the limit to Amount
 	BelowMaxMemory Cause = "below-maxmemory" // the maxmemory option needs a limit of Amount
@@ -35,11 +35,6 @@ const (
 	NoRoom         Cause = "no-room"         // Detail, such as a quota, lacks Amount
 	Unschedulable  Cause = "unschedulable"   // no node takes Pod; Detail has the scheduler's words
 	Rejected       Cause = "rejected"        // Kubernetes does not create Pod; Detail has its words
-
-	Growing       Cause = "growing"
-	NotExpandable Cause = "not-expandable" // the storage class does not allow expansion
-	Ignored       Cause = "ignored"        // no resizer has taken up the claim of Pod
-	AwaitsRestart Cause = "awaits-restart" // the device has grown, but the file system does not while Pod runs
 )
 
 // Resize reports a size that is not in effect.
@@ -55,7 +50,7 @@ type Resize struct {
 }
 
 func (r *Resize) IsInProgress() bool {
-	return r != nil && (r.Cause == Waiting || r.Cause == Evicting || r.Cause == Growing || r.Cause == AwaitsRestart)
+	return r != nil && (r.Cause == Waiting || r.Cause == Evicting)
 }
 
 // Interval is the time between checks while a size is being applied.
