@@ -207,8 +207,8 @@ def test_next_backup_aborts_only_upload_of_killed_backup(info):
 
     def uploads() -> list[str]:
         client = S3Client(store_settings.parse("s3", info, {}))
-        found = client.call("list_multipart_uploads", Prefix="killed")["Uploads"]
-        return sorted(each["Key"].rpartition("way/")[2] for each in found)
+        found = client.call("list_multipart_uploads", Prefix="killed").uploads
+        return sorted(each.key.rpartition("way/")[2] for each in found)
 
     store.write(f"{NAME}.redis-k8s-1{snapshot.UNFINISHED}", json.dumps(asdict(ORIGIN)).encode())
     for name in (NAME, f"{NAME}.other"):

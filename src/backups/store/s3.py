@@ -13,12 +13,12 @@ import hashlib
 import itertools
 import logging
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any, NamedTuple
 
 from backups.store.failures import DeniedError, MissingError, Retries, StoreError
-from backups.store.s3_client import RangeError, S3Client
+from backups.store.s3_client import RangeError, Response, S3Client
 from backups.store.settings import S3Settings
 
 logger = logging.getLogger(__name__)
@@ -47,16 +47,17 @@ class S3Bucket:
         query = {"Prefix": prefix, "Delimiter": "/"}
         while True:
             page = self._request("list_objects_v2", **query)
-            yield from (each["Key"] for each in page.get("Contents", ()))
-            if not page.get("IsTruncated"):
+            yield from (each.key for each in page.contents)
+            if not page.is_truncated:
                 return
-            query["ContinuationToken"] = self._field(page, "NextContinuationToken")
+            token = page.next_continuation_token
+            query["ContinuationToken"] = self._required(token, "NextContinuationToken")
 
     def read(self, key: str) -> bytes:
-        return self._get(key)["Body"]
+        return self._get(key).body
 
     def read_range(self, key: str, start: int, end: int) -> bytes:
-        body = self._get(key, Range=f"bytes={start}-{end - 1}")["Body"]
+        body = self._get(key, Range=f"bytes={start}-{end - 1}").body
         if len(body) != end - start:
             raise StoreError(f"{self._address}: it sent {len(body)} bytes for {end - start}")
         return body
@@ -67,8 +68,8 @@ class S3Bucket:
             response = self._get(key, Range="bytes=0-0")
         except RangeError:
             return 0
-        total = response.get("ContentRange", "").rpartition("/")[2]
-        return int(total) if total.isdecimal() else len(response["Body"])
+        total = response.content_range.rpartition("/")[2]
+        return int(total) if total.isdecimal() else len(response.body)
 
     def delete(self, key: str) -> None:
         self._request("delete_object", Key=key)
@@ -84,7 +85,8 @@ class S3Bucket:
         if len(first) < part_bytes:
             self._request("put_object", Key=key, **_body(first))
             return
-        upload = self._field(self._request("create_multipart_upload", Key=key), "UploadId")
+        created = self._request("create_multipart_upload", Key=key)
+        upload = self._required(created.upload_id, "UploadId")
         try:
             sent = self._send_parts(key, upload, itertools.chain([first], parts), parts_at_once)
             self._complete(key, upload, sent)
@@ -96,9 +98,9 @@ class S3Bucket:
             raise
 
     def abort_uploads(self, key: str) -> None:
-        for each in self._request("list_multipart_uploads", Prefix=key).get("Uploads", ()):
-            if each.get("Key") == key:
-                self._abort(key, self._field(each, "UploadId"))
+        for each in self._request("list_multipart_uploads", Prefix=key).uploads:
+            if each.key == key:
+                self._abort(key, self._required(each.upload_id, "UploadId"))
 
     # Multipart uploads
 
@@ -120,12 +122,12 @@ class S3Bucket:
         if not self._signs_parts:
             try:
                 response = self._client.call("upload_part", signs_body=False, **request)
-                return _SentPart(response.get("ETag", ""), len(part))
+                return _SentPart(response.e_tag, len(part))
             except StoreError as e:
                 # The store or a bucket policy may require signed payloads.
                 logger.info("An unsigned part failed, so all parts are now signed: %s", e)
                 self._signs_parts = True
-        return _SentPart(self._request("upload_part", **request).get("ETag", ""), len(part))
+        return _SentPart(self._request("upload_part", **request).e_tag, len(part))
 
     def _complete(self, key: str, upload: str, sent: list[_SentPart]) -> None:
         parts = [{"PartNumber": n, "ETag": each.etag} for n, each in enumerate(sent, start=1)]
@@ -151,7 +153,7 @@ class S3Bucket:
 
     # Requests and responses
 
-    def _get(self, key: str, **parameters: str) -> dict[str, Any]:
+    def _get(self, key: str, **parameters: str) -> Response:
         """Request an object. Raises MissingError if it does not exist."""
         try:
             return self._request("get_object", Key=key, **parameters)
@@ -162,11 +164,11 @@ class S3Bucket:
                 raise
             raise MissingError(f"{self._address}: {key} does not exist") from e
 
-    def _request(self, method: str, **parameters: Any) -> dict[str, Any]:
+    def _request(self, method: str, **parameters: Any) -> Response:
         return self._retries.run(lambda: self._client.call(method, **parameters))
 
-    def _field(self, response: Mapping[str, Any], name: str) -> str:
-        if text := response.get(name):
+    def _required(self, text: str, name: str) -> str:
+        if text:
             return text
         raise StoreError(f"{self._address}: the response has no {name}")
 

@@ -19,11 +19,13 @@ from botocore.exceptions import BotoCoreError, ClientError, IncompleteReadError
 from botocore.httpsession import URLLib3Session
 from botocore.loaders import Loader
 from botocore.parsers import ResponseParserError
+from msgspec import convert
 from urllib3.exceptions import HTTPError
 
 from backups.store import failures
 from backups.store.failures import Refusal, StoreError, TransientError, element
 from backups.store.settings import DEFAULT_REGION, Route, S3Settings
+from core.values.base import Hidden, Value
 
 _COMPLETION_SILENCE_S = 300.0
 """Timeout for completing a multipart upload. Some stores respond only after they have assembled
@@ -104,6 +106,26 @@ class _Connections(URLLib3Session):
         """Add no CAs to the context, which already requires a valid certificate."""
 
 
+class Entry(Value, rename="pascal"):
+    """An object or an unfinished upload in a listing."""
+
+    key: str = ""
+    upload_id: str = ""
+
+
+class Response(Value, rename="pascal"):
+    """The fields that the charm reads from any response. Those that it lacks are empty."""
+
+    body: Hidden[bytes] = b""
+    content_range: str = ""
+    e_tag: str = ""
+    upload_id: str = ""
+    contents: tuple[Entry, ...] = ()
+    uploads: tuple[Entry, ...] = ()
+    is_truncated: bool = False
+    next_continuation_token: str = ""
+
+
 class S3Client:
     """Sends each request once, to the configured endpoint, with the configured keys."""
 
@@ -146,8 +168,8 @@ class S3Client:
             "s3", DEFAULT_REGION, endpoint_url=str(self._settings.endpoint), config=config
         )
 
-    def call(self, method: str, *, signs_body: bool = True, **parameters: Any) -> dict[str, Any]:
-        """Call a method of boto3 on the bucket. The result's ``Body`` is already read."""
+    def call(self, method: str, *, signs_body: bool = True, **parameters: Any) -> Response:
+        """Call a method of boto3 on the bucket, and read the whole response."""
         try:
             send = getattr(self._clients[signs_body], method)
             result = send(Bucket=self._settings.bucket, **parameters)
@@ -161,7 +183,7 @@ class S3Client:
             is_completion = method == "complete_multipart_upload"
             silence_s = _COMPLETION_SILENCE_S if is_completion else failures.SILENCE_S
             raise self._connection_error(_cause(e), silence_s) from e
-        return result
+        return convert(result, Response)
 
     # Handlers of botocore's events
 
