@@ -50,7 +50,7 @@ resources:
     type: oci-image
     description: Image with Redis 7.0 or newer, or with Valkey; see docs/reference/interface.md.
     # An exact version, because a Kubernetes node pulls each tag only once.
-    upstream-source: redis:7.2.16
+    upstream-source: redis:7.2.17
   cert-file:
     type: file
     filename: redis.crt

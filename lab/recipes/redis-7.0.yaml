@@ -1,6 +1,6 @@
 # The image that the charm names, laid out as the official one. Debian has no Redis 7.2, so this stand-in has Redis 7.0; the
 # recipe redis-7.2 has the same series as that image, from conda-forge.
-stands-for: [redis:7.2.16, library/redis:7.2.16]
+stands-for: [redis:7.2.16, redis:7.2.17, library/redis:7.2.16, library/redis:7.2.17]
 suite: bookworm
 packages: [redis-server, redis-sentinel, redis-tools]
 version: {redis-server: "7.0."}

@@ -8,7 +8,7 @@ module "redis" {
   units              = 3
   trust              = true
   constraints        = "arch=amd64 tags=anti-pod.app.kubernetes.io/name=redis-k8s,anti-pod.topology-key=kubernetes.io/hostname"
-  resources          = { redis-image = "redis:7.2.16" }
+  resources          = { redis-image = "redis:7.2.17" }
   storage_directives = { database = "16G" }
 
   config = {

@@ -25,7 +25,7 @@ pytestmark = pytest.mark.extended
 UNIT = f"{APP}/0"
 IMAGES = {
     # The lab simulates this tag with Redis 7.0; the next entry covers a real 7.2.
-    "redis:7.2.16": "7.0.",
+    "redis:7.2.17": "7.0.",
     "redis:7.2": "7.2.",
     "redis:8": "8.0.",
     "redis:8.8": "8.8.",
