@@ -298,11 +298,16 @@ DETAIL_LENGTH = 400
 """How much of a message of Kubernetes is kept."""
 
 # Time budgets.
-KUBERNETES_READ_LIMIT_S = 3.0
+KUBERNETES_READ_LIMIT_S = 10.0
+"""A list can take 3 s on MicroK8s."""
 KUBERNETES_WRITE_LIMIT_S = 12.0
 """Kubernetes may wait 10 s for Juju's admission webhook, and drops an abandoned change."""
 KUBERNETES_POLL_S = 0.1
 """How often a hook that waits for Kubernetes checks that no failover needs the charm."""
+KUBERNETES_BUDGET_S = 20.0
+"""After this time, a hook only finishes its current request and reads the Services."""
+KUBERNETES_YIELD_MS = 60_000
+"""How long hooks leave Kubernetes alone once the primary is down."""
 HOOK_BUDGET_S = 5.0
 ANSWER_BUDGET_S = 1.0
 """Total time for querying all hosts, which happens in parallel."""

@@ -113,12 +113,18 @@ def _roles(wanted: ExternalServices) -> tuple[str, ...]:
     return (_PRIMARY, _REPLICA)[: 1 if wanted.is_primary_only else 2] if wanted.type else ()
 
 
+def closing_steps(state: ClusterState, objects: Objects) -> Iterator[Change]:
+    """Close the external Services that are not wanted. This needs no objects of other kinds."""
+    if wanted := external_access.services(state):
+        for role in sorted(_EXTERNAL.keys() - _roles(wanted)):
+            yield from _remove_steps(objects, _own(state, objects, role))
+
+
 def _external_steps(state: ClusterState, objects: Objects) -> Iterator[Change]:
     wanted = external_access.services(state)
     if wanted is None:
         return
-    for role in sorted(_EXTERNAL.keys() - _roles(wanted)):
-        yield from _remove_steps(objects, _own(state, objects, role))
+    yield from closing_steps(state, objects)
     for role in _roles(wanted):
         name, own = state.app + _EXTERNAL[role], _own(state, objects, role)
         fields = _fields(state, wanted, role)
@@ -183,12 +189,13 @@ def report(state: ClusterState, objects: Objects) -> ExternalReport | None:
     wanted = external_access.services(state)
     if wanted is None:
         return None
-    unread = objects.why_unread(Service, Pod)
+    unread = objects.why_unread(Service, Pod) if wanted.type else objects.why_unread(Service)
     if unread == k8s.NO_ACCOUNT and not wanted.type:
         return ExternalReport(wanted.id, is_closed=True)  # It cannot have created a Service.
     no_nodes, no_owner = objects.why_unread(k8s.Node), objects.why_unread(k8s.StatefulSet)
     # For a node that is denied or deleted, the pod's status has the internal address.
-    if failure := unread or (no_nodes if no_nodes and no_nodes.code not in (403, 404) else None):
+    lacks_nodes = wanted.type and no_nodes and no_nodes.code not in (403, 404)
+    if failure := unread or (no_nodes if lacks_nodes else None):
         return _failed(ExternalReport(wanted.id, is_known=False), failure)
     found = {role: _exposing(state, objects, role, wanted.type) for role in _roles(wanted)}
     addresses = {role: _addresses(objects, service) for role, service in found.items()}
