@@ -23,9 +23,9 @@ _URL = re.compile(
 _TLS = "(?:tls|ssl|rediss|valkeys)"
 _HIDES_TLS = re.compile(rf"://|^{_TLS}:|[\s?&;,]\S*{_TLS}", re.IGNORECASE)
 _ASKS_TLS = re.compile(rf"{_TLS}|cert|secure|verify", re.IGNORECASE)
-_DECLINES_TLS = re.compile(
-    rf"(?:^|&)(?:use|enable)?[_-]?{_TLS}(?:[_-]?enabled?)?=(?:false|no|off|0)\b"
-)
+_SWITCH = r"(?:^|&)(?:use|enable)?[_-]?(?:tls|ssl)(?:[_-]?enabled?)?="
+_SWITCH_ON = re.compile(rf"{_SWITCH}(?:true|yes|on|1)\b")
+_SWITCH_OFF = re.compile(rf"{_SWITCH}(?:false|no|off|0)\b")
 
 
 def migrate(content: Mapping[str, str]) -> dict[str, str]:
@@ -45,13 +45,18 @@ def _url_values(key: str, text: str, content: Mapping[str, str]) -> dict[str, st
     url = _URL.fullmatch(text)
     if url is None or _HIDES_TLS.search(url["login"] or ""):
         return {}
-    pairs = (each.partition("=") for each in (url["query"] or "").split("&"))
+    pairs = [each.partition("=") for each in (url["query"] or "").split("&")]
     query = {name.lower(): value for name, _, value in pairs}
     values = {name: unquote(query.pop(name)) for name in ("username", "password") if name in query}
-    others = unquote("&".join(map("=".join, query.items()))).lower()
-    # In doubt, use TLS: a password must never be sent without it by a misreading.
-    if _ASKS_TLS.search(others) and not _DECLINES_TLS.search(others):
+    others = unquote("&".join(f"{n}={v}" for n, _, v in pairs if n.lower() in query)).lower()
+    scheme = (url["scheme"] or "redis").lower()
+    rest, declines = _SWITCH_OFF.subn("", others)
+    if _SWITCH_ON.search(others):
+        # As a scheme, this contradicts the key ``tls=false``.
+        scheme = {"redis": "rediss", "valkey": "valkeys"}.get(scheme, scheme)
+    elif re.search(_SWITCH, rest) or (_ASKS_TLS.search(others) and not declines):
+        # In doubt, use TLS: a password must never be sent without it by a misreading.
         values["tls"] = "true"
     login = quote(url["login"], safe=":%") + "@" if url["login"] else ""
     values = {name: value for name, value in values.items() if name not in content}
-    return values | {key: f"{url['scheme'] or 'redis'}://{login}{url['address']}"}
+    return values | {key: f"{scheme}://{login}{url['address']}"}

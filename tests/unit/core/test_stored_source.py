@@ -19,6 +19,10 @@ URLS = [
     ("u:p@old:7000", "u", "p", False),
     ("redis://u:a/b#c?d [e]%40@old:7000", "u", "a/b#c?d [e]@", False),
     ("redis://:p@old:7000?ssl=true", "", "p", True),
+    ("redis://:p@old:7000?tls=false&ssl=true", "", "p", True),
+    ("valkey://:p@old:7000?ssl=false&tls=1", "", "p", True),
+    ("rediss://:p@old:7000?ssl=true", "", "p", True),
+    (":p@old:7000?SSL=True&ssl=false", "", "p", True),
     ("redis://:p@old:7000?ssl=false&ssl_cert_reqs=none", "", "p", False),
     ("redis://:ssl@old:7000/2?timeout=5", "", "ssl", False),
     ("rediss://old:7000?username=u&password=p@ssl", "u", "p@ssl", True),
@@ -47,6 +51,15 @@ def test_refused_url_is_read_as_before(url: str, user: str, password: str, has_t
 def test_url_that_may_mean_tls_is_not_read_without_it(url: str):
     with pytest.raises(SecretError):
         source.parse(stored_source.migrate({"url": url}))
+
+
+def test_switch_that_contradicts_the_key_gives_no_source():
+    with pytest.raises(SecretError):
+        source.parse(stored_source.migrate({"url": "redis://:p@old?ssl=true", "tls": "false"}))
+
+
+def test_unclear_switch_beside_a_false_one_means_tls():
+    assert source.parse(stored_source.migrate({"url": "redis://old?ssl=0&tls=required"})).tls
 
 
 @pytest.mark.parametrize(
