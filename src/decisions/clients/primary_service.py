@@ -34,6 +34,14 @@ def replicas_host(state: ClusterState, port: int) -> str | None:
     return state.clients.replicas_name or None
 
 
+def may_have_replicas(state: ClusterState) -> bool:
+    """Whether a Service for reads may exist or come, although none is recorded yet."""
+    report = state.service
+    if len(state.planned) < 2 or report.forbidden or state.maintenance.is_forbidden:
+        return False
+    return report.has_replicas or not report.leads_to
+
+
 def client_host(state: ClusterState, is_served: bool) -> str | None:
     """Return the host for a client, or None if it has to wait.
 

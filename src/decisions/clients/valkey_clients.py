@@ -127,7 +127,7 @@ def replies(state: ClusterState) -> Iterator[Reply]:
                 continue
         users = {i: credentials.relation_user(client.user(i)) for i in requests}
         answers = tuple(
-            _answer(state, request, address, _version(state, user, client.answers.get(i)))
+            _answer(state, request, address, user, client.answers.get(i))
             for i, request in requests.items()
             if (user := users[i]) and user.serves(request.resource)
         )
@@ -143,19 +143,32 @@ def _version(state: ClusterState, user: User, published: Answer | None) -> int:
     return user.version
 
 
+def _read_only(state: ClusterState, address: _Address, published: Answer | None) -> str:
+    """Return the endpoint for reads. A published one stays until the Service is known."""
+    if host := primary_service.replicas_host(state, address.port):
+        return f"{host}:{address.port}"
+    before = published.values if published and primary_service.may_have_replicas(state) else {}
+    is_same = before.get(valkey_interface.ENDPOINTS) == f"{address.host}:{address.port}"
+    return before.get(valkey_interface.READ_ONLY, "") if is_same else ""
+
+
 def _answer(
-    state: ClusterState, request: ClientRequest, address: _Address, version: int
+    state: ClusterState,
+    request: ClientRequest,
+    address: _Address,
+    user: User,
+    published: Answer | None,
 ) -> Answer:
     primary = primary_of(state)
     assert primary
     authorities = tls_rollout.ca_bundle_of(state, primary)
-    replicas = primary_service.replicas_host(state, address.port)
+    version = _version(state, user, published)
     values = {
         valkey_interface.RESOURCE: request.resource,
         request.alias: request.resource,
         valkey_interface.SALT: request.salt,
         valkey_interface.ENDPOINTS: f"{address.host}:{address.port}",
-        valkey_interface.READ_ONLY: f"{replicas}:{address.port}" if replicas else "",
+        valkey_interface.READ_ONLY: _read_only(state, address, published),
         valkey_interface.SENTINELS: sentinel_addresses(state),
         valkey_interface.MODE: "sentinel",
         # Strip the product name from a version such as "valkey 8.1.1".

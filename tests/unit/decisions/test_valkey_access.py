@@ -17,12 +17,12 @@ from core.state import ClientsView, ClusterState
 from core.steps import SetAppData
 from core.values import valkey_interface
 from core.values.access import Mode, ServedCertificate, TlsRecord, TlsView
-from core.values.maintenance import ObjectsRecord
+from core.values.maintenance import MaintenanceView, ObjectsRecord
 from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
 from decisions import plan
-from decisions.clients import client_access, primary_service
+from decisions.clients import client_access, primary_service, valkey_clients
 from decisions.clients.client_access import RevokeSecret
 from decisions.clients.valkey_clients import Reply
 from decisions.security import password_rotation
@@ -154,6 +154,20 @@ def test_read_only_endpoint_is_replicas_service_while_it_exists(service: Service
     assert primary_service.replicas_host(state, c.PLAIN_PORT) is None
     with_plain = replace(state, objects=ObjectsRecord(has_plain_service=True))
     assert primary_service.replicas_host(with_plain, c.PLAIN_PORT) == f"{host}-plain"
+
+
+def test_published_read_only_endpoints_stay_until_service_is_known_to_be_absent():
+    pods = replace(ANSWER, values=VALUES | {valkey_interface.READ_ONLY: f"{H1}:6379,{H2}:6379"})
+    client = replace(SERVED, answers={ID: pods})
+
+    def replies(**changes: object) -> list[Reply]:
+        return list(valkey_clients.replies(related_to(client, **changes)))
+
+    assert replies(service=ServiceView()) == []
+    assert replies(service=ServiceView(H0, has_replicas=True)) == []
+    removal = [Reply(1, (ANSWER,), ())]
+    assert replies(service=ServiceView(H0)) == removal
+    assert replies(maintenance=MaintenanceView(is_forbidden=True)) == removal
 
 
 def test_single_unit_publishes_no_read_only_endpoints():
