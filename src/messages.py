@@ -243,7 +243,9 @@ OLD_LIBRARY_TLS = (
     "applications-without-tls"
 )
 PLAIN_PORT_CONFLICTS = "tls-auth-clients conflicts with applications-without-tls: reset one"
-PLAIN_PORT_EXTERNAL = "applications-without-tls needs the Service {app} to be of type ClusterIP"
+PLAIN_PORT_EXTERNAL = (
+    "applications-without-tls needs the Services {app} and *-replicas-plain to be ClusterIP"
+)
 OLD_LIBRARY_EXPOSED = (
     "{apps} uses an old redis library without passwords: use valkey-client, or set "
     "expose-external to false"

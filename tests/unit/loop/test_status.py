@@ -643,7 +643,8 @@ APPLICATION: Table = {}
 """Other statuses of the application."""
 APPLICATION["blocked"] = [
     (
-        "applications-without-tls needs the Service redis-k8s to be of type ClusterIP",
+        "applications-without-tls needs the Services redis-k8s and *-replicas-plain to be "
+        "ClusterIP",
         replace(LISTENING, service=ServiceView(H0, is_public=True)),
     ),
     (
