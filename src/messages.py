@@ -721,6 +721,7 @@ WHY_PREFIX_CHANGED = "a request has changed its key prefix (resource); its user 
 WHY_QUORUM_NEEDS_PERSISTENCE = "it needs persistence"
 WHY_QUORUM_NEEDS_UNITS = "it needs three units or more"
 WHY_QUORUM_READ_ONLY = "the application is read-only"
+WHY_DELETES_NOT_STORED = "the volume is full, and a restart would undo deletes"
 WHY_QUORUM_AWAITS_DEPARTURE = "failover-quorum applies until the departing units are gone"
 WHY_QUORUM_STARTS = "it starts when all units answer each other on port {port}"
 WHY_QUORUM_AWAITS_REFRESH = "it starts after the refresh"

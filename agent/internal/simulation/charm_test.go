@@ -37,7 +37,7 @@ func (w *world) activate() (hasChanged bool) {
 	isNeeded := len(w.leaving) > 0
 	if isNeeded && primary != nil && primary.redis.isPrimary() && primary.agent.voter.IsWaiting() && primary.agent.status != nil {
 		found := primary.agent.status
-		isNeeded = found.Successor != "" || len(config.Without(found.Silent, w.leaving...)) > 0
+		isNeeded = found.Successor != "" || len(found.Silent) > 0
 	}
 	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 && !isNeeded {
 		w.activation = ""

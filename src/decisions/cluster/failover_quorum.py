@@ -55,13 +55,12 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def _scale_down_needs_election(state: ClusterState) -> bool:
     """Whether too few units will remain, but a departing one may still have writes that they lack.
 
-    A primary that waits although all remaining units have voted would never win: they have lost
-    their volumes.
+    A primary that waits without a successor although all units have voted would never win.
     """
     if len(state.planned) >= MIN_UNITS or not state.leaving:
         return False
     report = _waiting(state)
-    return not report or bool(report.successor) or not set(report.silent).isdisjoint(state.planned)
+    return not report or bool(report.successor or report.silent)
 
 
 def _may_start(state: ClusterState) -> bool:

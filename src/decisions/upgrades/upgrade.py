@@ -20,6 +20,7 @@ from decisions.data import backup_progress
 from decisions.health import is_primary, sentinel_matches_topology
 from decisions.security import password_rotation, tls_rollout
 from decisions.settings import pending_restart
+from decisions.sizes import shortages
 from decisions.upgrades.versions import server
 
 
@@ -59,6 +60,8 @@ def upgrade_blocker(state: ClusterState) -> str | None:
     """Return why restarting a pod or Redis is unsafe now, or None if it is safe."""
     if reason := health_blocker(state):
         return reason
+    if shortages.unstored_deletes_status(state):
+        return messages.WHY_DELETES_NOT_STORED
     versions = {server(view.version) for view in state.redis.values()}
     if len(versions) > 1:
         return messages.WHY_MIXED.format(versions=", ".join(sorted(versions)))

@@ -200,7 +200,8 @@ def test_scale_down_to_two_units_keeps_election_until_departing_units_are_gone()
 
 
 @pytest.mark.parametrize(
-    ("successor", "silent", "ends"), [("", (H2,), True), ("", (H1,), False), (H1, (), False)]
+    ("successor", "silent", "ends"),
+    [("", (), True), ("", (H2,), False), ("", (H1,), False), (H1, (), False)],
 )
 def test_scale_down_ends_only_hopeless_election(successor: str, silent: tuple, ends: bool):
     report = QuorumReport(H0, is_waiting=True, silent=silent, successor=successor)

@@ -44,6 +44,7 @@ from core.values.standby import Link
 from core.values.valkey_interface import ValkeyClient
 from decisions import plan
 from decisions.security import password_rotation
+from decisions.upgrades import upgrade
 from errors import ErrorKind
 from loop import status
 from loop.status_rules import parts_of
@@ -1224,3 +1225,8 @@ def test_fence_of_a_handover_is_not_reported_as_rejected_writes():
     assert app_status(fenced(1, H0)) == ops.ActiveStatus()
     rejects = ops.WaitingStatus(messages.PRIMARY_FENCED)
     assert unit_status(fenced(0, H1)) == app_status(fenced(0, H0)) == rejects
+
+
+def test_charm_plans_no_restart_that_would_undo_deletes():
+    assert upgrade.upgrade_blocker(at_rest(1)) is None
+    assert upgrade.upgrade_blocker(SERVES_DELETES) == messages.WHY_DELETES_NOT_STORED

@@ -39,6 +39,7 @@ func (t *tick) watchDeletes() {
 	}
 	m.areUnstored = true
 	t.suspendAOF("volume: the append-only file is suspended, so that clients can delete; a restart undoes their deletes")
+	t.emit(Action{Kind: NotifyCharm})
 }
 
 // mayServeDeletes reports whether this is a single primary that may acknowledge a delete without storing it.

@@ -88,6 +88,8 @@ func TestOnlyCopyRestartsFromItsSuspendedAppendOnlyFile(t *testing.T) {
 	expectResize(t, "off", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
 	members[0].HasSuspendedAOF = true
 	expectResize(t, "suspended", sizing.WhyNotRoll(c, members, false), nil)
+	members[0].Info.MaxMemory = 1
+	expectResize(t, "serving deletes", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
 }
 
 func TestRedisThatAnswersIsUpAlthoughPodStatusLags(t *testing.T) {

@@ -120,6 +120,8 @@ func WhyNotRoll(c *config.Cluster, members []probe.Member, isUpdating bool) *Res
 		return &Resize{Cause: OnlyCopy, Pod: first.Name}
 	case !first.Info.HasCompleteAOF() && !first.HasSuspendedAOF:
 		return &Resize{Cause: Waiting, Pod: first.Name} // Persistence may just have been turned on.
+	case first.HasSuspendedAOF && first.Info.MaxMemory == 1:
+		return &Resize{Cause: Waiting, Pod: first.Name} // It serves deletes, which a restart would undo.
 	}
 	return nil
 }
