@@ -104,7 +104,7 @@ def test_valkey_relation_grants_and_revokes_access(pair: Cluster, tenant: Tenant
     answer = tenant.response()
     assert answer["url"].startswith("redis://relation-")
     assert f"@{APP}.{pair.model.name}.svc" in answer["url"] and answer["url"].count(":6379") == 1
-    assert (answer["readers"].count(":6379"), answer["sentinels"].count(":26379")) == (1, 2)
+    assert (answer["readers"], answer["sentinels"].count(":26379")) == ("", 2)
     for (_, kind), rules in client_users(pair).items():
         assert len(rules) == 1 and (kind == "sentinel" or f" ~{tenant.name}/* " in rules[0])
     pair.settle()
