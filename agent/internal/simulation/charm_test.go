@@ -37,7 +37,7 @@ func (w *world) activate() (hasChanged bool) {
 	isNeeded := len(w.leaving) > 0
 	if isNeeded && primary != nil && primary.redis.isPrimary() && primary.agent.voter.IsWaiting() && primary.agent.status != nil {
 		found := primary.agent.status
-		isNeeded = found.Successor != "" || len(found.Silent) > 0
+		isNeeded = found.Successor != "" || slices.ContainsFunc(found.Silent, func(host string) bool { return !w.at(host).hasLeft() })
 	}
 	if !w.hasQuorum || w.isVolatile || len(w.planned) < 3 && !isNeeded {
 		w.activation = ""

@@ -25,6 +25,15 @@ func changeInHold(change func(a, b *unit)) func(w *world, a, b, c *unit) {
 
 func TestScriptsOfRacesWithAHandover(t *testing.T) {
 	runScripts(t, []script{
+		{"a replica that stalls through a handover does not replace its lost target", withQuorum, func(w *world, a, b, c *unit) {
+			c.redis.stalledUntil = c.lasting(7 * second)
+			w.runFor(4 * second)
+			c.handOver(a, b.host)
+			w.until(b.redis.isPrimary)
+			w.runFor(step)
+			b.replacePod(850 * ms)
+			w.settle(60*second, 0)
+		}},
 		{"a Sentinel fences the held target", three, changeInHold(func(_, b *unit) { b.redis.guard = config.FailoverGuard })},
 		{"the held target is demoted", three, changeInHold(func(a, b *unit) { b.redis.replicaOf(a) })},
 		{"the held target restarts between two requests", three, changeInHold(func(_, b *unit) { b.redis.runID = "another" })},

@@ -141,6 +141,13 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			a.stopPod()
 			w.settle(60*second, 0)
 		}},
+		{"a lagging replica does not replace a primary whose volume fails", two, func(w *world, a, b, c *unit) {
+			b.lag(5 * second)
+			w.runFor(900 * ms)
+			a.volume.fullUntil = a.lasting(3 * second)
+			a.redis.log()
+			w.settle(30*second, 0)
+		}},
 		{"a fenced primary waits for the departing unit that may have replaced it", two, func(w *world, a, b, c *unit) {
 			a.volume.fullUntil = a.lasting(4 * second)
 			a.redis.log()

@@ -180,10 +180,13 @@ func (w *world) runUntil(limit time.Duration, holds func() bool) bool {
 
 func (w *world) runFor(d time.Duration) { w.runUntil(d, func() bool { return false }) }
 
-// startPod starts no server in a departing unit without a sentinel.conf, as has_shut_down decides.
+// hasLeft models has_shut_down: a departing unit without a sentinel.conf starts no server, and Juju removes it.
+func (u *unit) hasLeft() bool {
+	return !u.isUp && slices.Contains(u.leaving, u.host) && u.volume.sentinel.named == nil
+}
+
 func (u *unit) startPod() {
-	hasShutDown := slices.Contains(u.leaving, u.host) && u.volume.sentinel.named == nil
-	if !u.isUp && slices.Contains(u.existing(), u.host) && !hasShutDown {
+	if !u.isUp && slices.Contains(u.existing(), u.host) && !u.hasLeft() {
 		u.note("pod starts")
 		u.isUp, u.pod, u.dataTime = true, u.pod+1, u.volume.writtenAt
 		u.configure()

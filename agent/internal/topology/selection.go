@@ -13,16 +13,16 @@ func (s *Survey) MayRefuse(host string) bool {
 	})
 }
 
-// Rivals returns the candidates that Sentinel could prefer to the best one, because it compares the offsets of any two histories.
+// Rivals returns the replicas that Sentinel could prefer to the best candidate, because it compares the offsets of any two histories.
 func (s *Survey) Rivals(ranking []Ranked) (found []*Redis) {
 	best := s.RedisAt(ranking[0].Host)
 	if s.MayRefuse(best.Host) {
 		return nil // Without them, Sentinel might have no replica to promote.
 	}
-	for _, each := range ranking[1:] {
-		other := s.RedisAt(each.Host)
+	for i := range s.Redis {
+		other := &s.Redis[i]
 		isComparable := best.Stream.Covers(other.Stream) || other.Stream.Covers(best.Stream)
-		if best.IsEligible() && other.IsEligible() && !isComparable && other.ReplicaOffset >= best.ReplicaOffset {
+		if other.Host != best.Host && other.IsReplica() && best.IsEligible() && other.IsEligible() && !isComparable && other.ReplicaOffset >= best.ReplicaOffset {
 			found = append(found, other)
 		}
 	}

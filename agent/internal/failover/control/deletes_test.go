@@ -103,7 +103,7 @@ func TestDeletesContinueAfterAFailedRewrite(t *testing.T) {
 	u.expect(SetGuard, EnableAOF)
 	u.Redis.Guard, u.Redis.AOFEnabled = config.StartGuard, true
 	u.Redis.AOFRewriteDue, u.Redis.LastAOFRewrite = true, topology.WriteFailed
-	u.expect(SuspendAOF)
+	u.expect(SuspendAOF, NotifyCharm)
 	suspend(&u.Redis)
 	u.Redis.AOFRewriteDue, u.now = false, u.now.Add(time.Second)
 	if !u.decides(SetGuard) {

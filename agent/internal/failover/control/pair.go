@@ -17,6 +17,12 @@ func (t *tick) mayBeEligibleUnguarded(primary *topology.Redis) bool {
 	return lacksVolume || t.Memory.StandbyEpoch.IsReadOnly() || primary.IsVersion8
 }
 
+// lacksUncountedWrites reports whether the replica is behind a primary that has accepted writes without it, and is now fenced.
+func (t *tick) lacksUncountedWrites(primary *topology.Redis) bool {
+	isFenced := primary.IsFenced() && !t.Memory.StandbyEpoch.IsReadOnly()
+	return !t.Cluster.HasGuard() && isFenced && t.Redis.Stream.Offset < primary.Stream.Offset
+}
+
 // isUncounted reports whether the primary may accept writes without this eligible replica.
 func (t *tick) isUncounted() bool {
 	m := &t.Memory.replica

@@ -83,7 +83,7 @@ func (t *tick) reasonToStayIneligible() string {
 	case primary.Guard < min(len(online), t.Cluster.MinReplicas):
 		// It could be promoted across a partition while the old primary still accepts writes.
 		return "the write guard of the primary does not count it yet"
-	case !t.hasCaughtUp(primary.Stream) || t.isFarBehind():
+	case !t.hasCaughtUp(primary.Stream) || t.isFarBehind() || t.lacksUncountedWrites(primary):
 		return "it is still catching up with the primary"
 	}
 	return ""

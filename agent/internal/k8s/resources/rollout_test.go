@@ -70,7 +70,7 @@ func TestCopyThatCannotTakeOverYetIsAwaited(t *testing.T) {
 	expectResize(t, "synced", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
 	members[0].Info = topology.ParseInfo("run_id:a\nrole:slave\nmaster_link_status:up\nslave_priority:0")
 	expectResize(t, "one of two", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
-	c.Peers = make([]string, 3)
+	c.Peers, c.MinReplicas = make([]string, 3), 1
 	expectResize(t, "ineligible", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.OnlyCopy, Pod: "db-1"})
 }
 
