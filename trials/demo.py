@@ -322,7 +322,8 @@ class Demo:
         last = self.steps[-1]
         self._watch("the last writes", HOLD_S)
         self._check(last)
-        last.failures += self._cluster.not_active(3)
+        # A restore begins a timeline, whose base backup may still run.
+        last.failures += self._cluster.until_idle() or self._cluster.not_active(3)
 
 
 def draw_chart(demo: Demo) -> str:
