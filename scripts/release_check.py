@@ -25,15 +25,17 @@ from pytest import ExitCode, Session
 ROOT = Path(__file__).parents[1]
 RECORD = "tests/release-check"
 """The latest run of each part. It is committed, so that another machine can resume the check."""
+GROUPS = ("failover", "backups", "upgrades", "security", "standby", "clients", "monitoring")
+"""The groups of long tests that a release must pass."""
 PARTS: Mapping[str, tuple[str, ...]] = {
     "race": ("race", "ARGS={pytest}"),
     "simulation": ("soak-simulation", "HISTORIES=100000", "SEED={seed}"),
     "workloads": ("bench-workloads",),
-    # Tests of volumes at every level, which the next three parts therefore leave out.
+    # Tests of volumes at every level, which the groups therefore leave out.
     "volumes": ("long", "ARGS=-m '' -k volume {pytest}"),
     **{
         group: ("long", f"GROUP={group}", "ARGS=-k 'not volume' {pytest}")
-        for group in ("failover", "backups", "upgrades")
+        for group in GROUPS
     },
     **{f"faults-{n}": ("chaos-matrix", f"ARGS=--units {n} --runs 1") for n in (1, 2, 3, 5)},
     "soak-mixed": ("soak-mixed", "SEED={seed}", "ARGS=--seconds 1800"),

@@ -34,6 +34,10 @@ jobs:
           - failover
           - backups
           - upgrades
+          - security
+          - standby
+          - clients
+          - monitoring
           - faults-1
           - faults-2
           - faults-3
