@@ -728,7 +728,7 @@ def pop_singly(cluster: RealCluster, until: Callable[[], bool] = lambda: False) 
         return is_empty or len(numbers) > before
 
     while not (is_empty or until()):
-        wait_until(pop, "a pop is served")
+        wait_until(lambda: pop() or until(), "a pop is served")
     return numbers
 
 
