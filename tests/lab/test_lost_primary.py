@@ -66,7 +66,8 @@ def test_application_waits_for_volume_of_primary(tmp_path: Path):
 
         def is_overdue() -> bool:
             words = cluster.ask(leader, "sentinel", f"SENTINEL MASTER {APP}")
-            return int(words[words.index("s-down-time") + 1]) > REVIVE_AFTER_MS + 5000
+            down_ms = words[words.index("s-down-time") + 1] if "s-down-time" in words else 0
+            return int(down_ms) > REVIVE_AFTER_MS + 5000
 
         wait_until(is_overdue, "a cache would have failed over", FORMING_LIMIT_S, interval_s=2)
         cluster.tick(leader)
