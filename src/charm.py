@@ -58,7 +58,7 @@ class RedisK8sCharm(ops.CharmBase):
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
         if action := self._hook.context.action_name:
-            self._observe_actions(action)
+            framework.observe(self.on[action].action, self._on_action)
 
         on = self.on
         framework.observe(on[c.PEER_RELATION].relation_changed, self._on_peers_changed)
@@ -100,20 +100,12 @@ class RedisK8sCharm(ops.CharmBase):
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
         framework.observe(on.collect_app_status, self._on_collect_app_status)
 
-    def _observe_actions(self, action: str) -> None:
+    def _on_action(self, event: ops.ActionEvent) -> None:
         # Imported lazily: hooks need none of the action handlers.
-        from actions.backup_actions import BackupActions
-        from actions.cluster_actions import Actions
-        from actions.refresh_actions import RefreshActions
-        from actions.standby_actions import StandbyActions
-        from actions.standby_credentials import StandbyCredentialsActions
+        from actions import handling
 
-        groups = Actions, BackupActions, RefreshActions, StandbyActions, StandbyCredentialsActions
-        self._actions = [group(self, self._hook) for group in groups]
-        self.framework.observe(self.on[action].action, self._after_action)
-
-    def _after_action(self, _: ops.ActionEvent) -> None:
-        """Continue a scale-down, since Juju runs all queued actions before relation-departed."""
+        handling.run(self._hook, event)
+        # Continue a scale-down, since Juju runs all queued actions before relation-departed.
         if self._hook.state is None and collect.is_removing_units(self._hook):
             self._report(reconciler.reconcile(self._hook, Routine()))
 

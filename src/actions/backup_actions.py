@@ -12,7 +12,6 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import action, require_leader
 from backups.history import FlushEntry, History, Span
 from backups.request import JobRequest
 from context.hook import Hook
@@ -59,154 +58,141 @@ The limit keeps each result below ``RESULT_LIMIT_BYTES``, even with the longest 
 Row = dict[str, str | int]
 
 
-class BackupActions(ops.Object):
-    """Handlers of the backup actions. They call ``reconcile`` to update the statuses."""
+def create_backup(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    now_s = collect_backups.now_s()
 
-    def __init__(self, charm: ops.CharmBase, hook: Hook):
-        super().__init__(charm, "backup-actions")
-        self._hook = hook
-        framework = self.framework
-        framework.observe(charm.on.create_backup_action, self._on_create_backup)
-        framework.observe(charm.on.cancel_backup_action, self._on_cancel_backup)
-        framework.observe(charm.on.list_backups_action, self._on_list_backups)
-        framework.observe(charm.on.restore_action, self._on_restore)
+    def request() -> JobRequest:
+        return replace(object_stores.request(hook, Work.BACKUP), began_s=now_s)
 
-    @action
-    def _on_create_backup(self, _: ops.ActionEvent) -> dict[str, str]:
-        now_s = collect_backups.now_s()
+    report = _run(hook, Report(Work.BACKUP, name_at(now_s), now_s), request)
+    status = FINISHED if report.state is JobState.DONE else "running"
+    return {"backup-id": report.name, "backup-status": status}
 
-        def request() -> JobRequest:
-            return replace(object_stores.request(self._hook, Work.BACKUP), began_s=now_s)
 
-        report = self._run(Report(Work.BACKUP, name_at(now_s), now_s), request)
-        status = FINISHED if report.state is JobState.DONE else "running"
-        return {"backup-id": report.name, "backup-status": status}
-
-    @action
-    def _on_cancel_backup(self, _: ops.ActionEvent) -> dict[str, str]:
-        if not JOB.signal(signal.SIGTERM):
-            raise ActionError(messages.NO_JOB)
+def cancel_backup(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    if not JOB.signal(signal.SIGTERM):
+        raise ActionError(messages.NO_JOB)
+    JOB.wait(WAIT_S)
+    report = backup_process.reports()[-1]
+    is_late = report.state in (JobState.DONE, JobState.LOADS)
+    if not is_late:
+        # The job may not react to SIGTERM while it is blocked on an unresponsive store.
+        JOB.signal(signal.SIGKILL)
         JOB.wait(WAIT_S)
-        report = backup_process.reports()[-1]
-        is_late = report.state in (JobState.DONE, JobState.LOADS)
-        if not is_late:
-            # The job may not react to SIGTERM while it is blocked on an unresponsive store.
-            JOB.signal(signal.SIGKILL)
-            JOB.wait(WAIT_S)
-            if not report.has_ended:
-                backup_process.save_report(report.cancelled(collect_backups.now_s()))
-        reconcile(self._hook, Routine())
-        if is_late:
-            raise ActionError(messages.TOO_LATE)
-        return {}
+        if not report.has_ended:
+            backup_process.save_report(report.cancelled(collect_backups.now_s()))
+    reconcile(hook, Routine())
+    if is_late:
+        raise ActionError(messages.TOO_LATE)
+    return {}
 
-    @action
-    def _on_list_backups(self, event: ops.ActionEvent) -> dict[str, str]:
-        request = object_stores.request(self._hook, Work.LIST)
-        try:
-            printed, log = JOB.ask(request.encode(), ASK_LIMIT_S)
-        except JobError as e:
-            text = messages.NOT_LISTED.format(reason=e)
-            logger.warning("%s", text)
-            raise ActionError(text) from e
-        manifests, history_line, *test_lines = printed.splitlines()
-        history, model = History.decode(history_line), self.model.name
-        as_json = event.params.get("output") == "json"
-        rows = [_row(Manifest.decode(each), model) for each in json.loads(manifests)]
-        text, left_out = _render_within_limit(rows, _json if as_json else _table)
-        results, warnings = {"backups": text}, [*(each.text for each in log), left_out]
-        periods = [_period_row(each, model) for each in history.spans]
-        flushes = [_flush_row(each, model) for each in history.deletions]
-        kept = timelines.thin_flushes(flushes[::-1], MAX_HISTORY_ROWS, _kind_of_flush)[::-1]
-        for name, rows, listed, table in (
-            ("periods", periods, periods[:MAX_HISTORY_ROWS], _period_table),
-            ("flushes", flushes, kept, _flush_table),
-        ):
-            if listed:
-                results[name] = _json(listed) if as_json else table(listed)
-            if len(listed) < len(rows):
-                cut = messages.HISTORY_CUT.format(all=len(rows), what=name, listed=len(listed))
-                warnings.append(cut)
-        if tests := [each for each in map(RestoreTest.decode, test_lines) if each]:
-            results["restore-tests"] = (_test_json if as_json else _test_table)(tests, model)
-        if warning := "; ".join(part for part in warnings if part):
-            logger.warning("%s", warning)
-            results["warning"] = warning
-        return results
 
-    @action
-    def _on_restore(self, event: ops.ActionEvent) -> dict[str, str]:
-        require_leader(self._hook)
-        name, timeline = (plain(event.params.get(key, "")) for key in ("backup-id", "timeline"))
-        to_time = _time_to_restore(event.params.get("restore-to-time"))
-        if timeline and not to_time:
-            raise ActionError(messages.TIMELINE_ALONE)
-        if not (name or to_time):
-            raise ActionError(messages.NOTHING_TO_RESTORE)
-        is_dry_run, now_s = bool(event.params.get("dry-run")), collect_backups.now_s()
-        saves = not (event.params.get("skip-backup") or is_dry_run)
+def list_backups(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    request = object_stores.request(hook, Work.LIST)
+    try:
+        printed, log = JOB.ask(request.encode(), ASK_LIMIT_S)
+    except JobError as e:
+        text = messages.NOT_LISTED.format(reason=e)
+        logger.warning("%s", text)
+        raise ActionError(text) from e
+    manifests, history_line, *test_lines = printed.splitlines()
+    history, model = History.decode(history_line), hook.model.name
+    as_json = event.params.get("output") == "json"
+    rows = [_row(Manifest.decode(each), model) for each in json.loads(manifests)]
+    text, left_out = _render_within_limit(rows, _json if as_json else _table)
+    results, warnings = {"backups": text}, [*(each.text for each in log), left_out]
+    periods = [_period_row(each, model) for each in history.spans]
+    flushes = [_flush_row(each, model) for each in history.deletions]
+    kept = timelines.thin_flushes(flushes[::-1], MAX_HISTORY_ROWS, _kind_of_flush)[::-1]
+    for name, rows, listed, table in (
+        ("periods", periods, periods[:MAX_HISTORY_ROWS], _period_table),
+        ("flushes", flushes, kept, _flush_table),
+    ):
+        if listed:
+            results[name] = _json(listed) if as_json else table(listed)
+        if len(listed) < len(rows):
+            cut = messages.HISTORY_CUT.format(all=len(rows), what=name, listed=len(listed))
+            warnings.append(cut)
+    if tests := [each for each in map(RestoreTest.decode, test_lines) if each]:
+        results["restore-tests"] = (_test_json if as_json else _test_table)(tests, model)
+    if warning := "; ".join(part for part in warnings if part):
+        logger.warning("%s", warning)
+        results["warning"] = warning
+    return results
 
-        def request() -> JobRequest:
-            state = collect(self._hook)
-            if units := state.units(upgrade.hosts_not_refreshed(state)):
-                # Every pod agent takes part in a restore, so all units must run the same charm
-                # revision.
-                raise JobError(messages.WHY_REFRESHING.format(units=units))
-            if standby.is_read_only(state) and not is_dry_run:
-                raise JobError(messages.NOT_WHILE_READ_ONLY)
-            return replace(
-                object_stores.request(self._hook, Work.RESTORE),
-                began_s=now_s,
-                restores=name,
-                to_time=to_time,
-                timeline=timeline,
-                started_empty_ms=int(self._hook.peers.app_data(c.STARTED_EMPTY_KEY) or 0),
-                saves=saves,
-                is_dry_run=is_dry_run,
-                allows_failed_commands=bool(event.params.get("allow-failed-commands")),
-            )
 
-        first = Report(Work.RESTORE, to_time or name, now_s, is_dry_run=is_dry_run)
-        report = self._run(first, request)
-        saved_as = name_at(now_s) if saves else "none"
-        results = {"restore": f"initiated for {report.name}", "saved-as": saved_as}
-        if is_dry_run:
-            results = _dry_run_results(report)
-        return {**results, "warning": report.warning} if report.warning else results
+def restore(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    name, timeline = (plain(event.params.get(key, "")) for key in ("backup-id", "timeline"))
+    to_time = _time_to_restore(event.params.get("restore-to-time"))
+    if timeline and not to_time:
+        raise ActionError(messages.TIMELINE_ALONE)
+    if not (name or to_time):
+        raise ActionError(messages.NOTHING_TO_RESTORE)
+    is_dry_run, now_s = bool(event.params.get("dry-run")), collect_backups.now_s()
+    saves = not (event.params.get("skip-backup") or is_dry_run)
 
-    def _run(self, report: Report, make_request: Callable[[], JobRequest]) -> Report:
-        """Start a job, wait up to ``WAIT_S`` for it, and return its report.
+    def request() -> JobRequest:
+        state = collect(hook)
+        if units := state.units(upgrade.hosts_not_refreshed(state)):
+            # Every pod agent takes part in a restore, so all units must run the same charm
+            # revision.
+            raise JobError(messages.WHY_REFRESHING.format(units=units))
+        if standby.is_read_only(state) and not is_dry_run:
+            raise JobError(messages.NOT_WHILE_READ_ONLY)
+        return replace(
+            object_stores.request(hook, Work.RESTORE),
+            began_s=now_s,
+            restores=name,
+            to_time=to_time,
+            timeline=timeline,
+            started_empty_ms=int(hook.peers.app_data(c.STARTED_EMPTY_KEY) or 0),
+            saves=saves,
+            is_dry_run=is_dry_run,
+            allows_failed_commands=bool(event.params.get("allow-failed-commands")),
+        )
 
-        Raises:
-            AdapterError: the job could not start, or failed.
-        """
-        latest = backup_process.latest_report(Work.BACKUP)
-        if latest and (latest.work is Work.BASE or latest.may_be_unneeded):
-            # The operator neither started nor scheduled a base backup, and cannot see a check of
-            # the store. Give that job time to finish, so that the action does not fail.
-            JOB.wait(BASE_WAIT_S)
-        if JOB.runs():
-            raise JobError(messages.JOB_RUNS)
-        backup_steps.end_jobs(self._hook)
-        try:
-            request = make_request()
-        except AdapterError as e:
-            backup_steps.end_job(report.failed(e, collect_backups.now_s(), retry_after_s=0))
-        else:
-            backup_steps.start_job(request)
-            # Set the status now, since it may still show the previous job's result.
-            self.model.unit.status = ops.MaintenanceStatus(backup_progress.progress(report))
-            JOB.wait(WAIT_S)
-            backup_steps.end_jobs(self._hook)
-        # Read the report first. Reconciling may start a scheduled job, which overwrites it.
-        report = backup_process.latest_report(report.work) or report
-        has_failed = report.state in (JobState.FAILED, JobState.CANCELLED)
-        if has_failed and report.work is Work.RESTORE:
-            backup_process.save_report(replace(report, has_failed_action=True))
-        reconcile(self._hook, Routine())
-        if has_failed:
-            raise ActionError(report.text)
-        return report
+    first = Report(Work.RESTORE, to_time or name, now_s, is_dry_run=is_dry_run)
+    report = _run(hook, first, request)
+    saved_as = name_at(now_s) if saves else "none"
+    results = {"restore": f"initiated for {report.name}", "saved-as": saved_as}
+    if is_dry_run:
+        results = _dry_run_results(report)
+    return {**results, "warning": report.warning} if report.warning else results
+
+
+def _run(hook: Hook, report: Report, make_request: Callable[[], JobRequest]) -> Report:
+    """Start a job, wait up to ``WAIT_S`` for it, and return its report.
+
+    Raises:
+        AdapterError: the job could not start, or failed.
+    """
+    latest = backup_process.latest_report(Work.BACKUP)
+    if latest and (latest.work is Work.BASE or latest.may_be_unneeded):
+        # The operator neither started nor scheduled a base backup, and cannot see a check of
+        # the store. Give that job time to finish, so that the action does not fail.
+        JOB.wait(BASE_WAIT_S)
+    if JOB.runs():
+        raise JobError(messages.JOB_RUNS)
+    backup_steps.end_jobs(hook)
+    try:
+        request = make_request()
+    except AdapterError as e:
+        backup_steps.end_job(report.failed(e, collect_backups.now_s(), retry_after_s=0))
+    else:
+        backup_steps.start_job(request)
+        # Set the status now, since it may still show the previous job's result.
+        hook.model.unit.status = ops.MaintenanceStatus(backup_progress.progress(report))
+        JOB.wait(WAIT_S)
+        backup_steps.end_jobs(hook)
+    # Read the report first. Reconciling may start a scheduled job, which overwrites it.
+    report = backup_process.latest_report(report.work) or report
+    has_failed = report.state in (JobState.FAILED, JobState.CANCELLED)
+    if has_failed and report.work is Work.RESTORE:
+        backup_process.save_report(replace(report, has_failed_action=True))
+    reconcile(hook, Routine())
+    if has_failed:
+        raise ActionError(report.text)
+    return report
 
 
 def _dry_run_results(report: Report) -> dict[str, str]:

@@ -10,16 +10,7 @@ import ops
 
 import constants as c
 import messages
-from actions.force_failover import force_failover
-from actions.handling import action, require_leader
-from actions.overview import (
-    possible_primaries,
-    refusal_results,
-    service_results,
-    status_rows,
-    status_table,
-    sync_results,
-)
+from actions import overview
 from context.hook import Hook
 from core.acl_policy import acl, passwords
 from core.parsers.options import plain
@@ -44,226 +35,207 @@ from workload.parallel import query_all
 from workload.redis_node import formats
 
 
-class Actions(ops.Object):
-    """Handlers of the cluster actions."""
+def check_service(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    return overview.service_results(collect(hook))
 
-    def __init__(self, charm: ops.CharmBase, hook: Hook):
-        super().__init__(charm, "actions")
-        self._hook = hook
-        framework = self.framework
-        framework.observe(charm.on.check_service_action, self._on_check_service)
-        framework.observe(charm.on.status_action, self._on_status)
-        framework.observe(charm.on.get_initial_admin_password_action, self._on_get_admin_password)
-        framework.observe(charm.on.get_sentinel_password_action, self._on_get_sentinel_password)
-        framework.observe(charm.on.rotate_passwords_action, self._on_rotate_passwords)
-        framework.observe(charm.on.switchover_action, self._on_switchover)
-        framework.observe(charm.on.force_failover_action, self._on_force_failover)
-        framework.observe(charm.on.pre_refresh_check_action, self._on_pre_refresh_check)
-        framework.observe(charm.on.start_empty_action, self._on_start_empty)
-        framework.observe(charm.on.repair_data_action, self._on_repair_data)
-        framework.observe(charm.on.choose_data_action, self._on_choose_data)
 
-    @action
-    def _on_check_service(self, _: ops.ActionEvent) -> dict[str, str]:
-        return service_results(collect(self._hook))
+def show_status(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    state = collect(hook, Overview())
+    rows = overview.status_rows(state)
+    primary = state.unit(state.agreed_primary)
+    results = {"primary": primary, "table": overview.status_table(rows), "json": json.dumps(rows)}
+    results["charm-version"] = hook.version
+    if note := placement.note(state):
+        results["nodes"] = note
+    if note := disk_space.too_small_for_maxmemory(state):
+        results["volume"] = note
+    primaries = overview.possible_primaries(state)
+    replies = query_all(primaries, lambda host: fence_reasons(host, state.transport))
+    results |= overview.refusal_results(state, replies) | overview.sync_results(state)
+    results |= password_rotation.action_results(state)
+    results |= restore_tests.action_results(state)
+    results |= failover_quorum.action_results(state)
+    results |= standby.action_results(state, time.time())
+    results |= refresh_hold.action_results(state)
+    endpoints = (c.CLIENT_RELATION, c.VALKEY_RELATION)
+    related = {r.app.name for name in endpoints for r in hook.relations(name) if r.app}
+    results |= plain_port.action_results(state, related)
+    results |= advice.action_results(state, has_store=bool(hook.stores))
+    return results | external_access.action_results(state) | _full_statuses(hook, state)
 
-    @action
-    def _on_status(self, _: ops.ActionEvent) -> dict[str, str]:
-        state = collect(self._hook, Overview())
-        rows = status_rows(state)
-        primary = state.unit(state.agreed_primary)
-        results = {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
-        results["charm-version"] = self._hook.version
-        if note := placement.note(state):
-            results["nodes"] = note
-        if note := disk_space.too_small_for_maxmemory(state):
-            results["volume"] = note
-        replies = query_all(possible_primaries(state), lambda h: fence_reasons(h, state.transport))
-        results |= refusal_results(state, replies) | sync_results(state)
-        results |= password_rotation.action_results(state)
-        results |= restore_tests.action_results(state)
-        results |= failover_quorum.action_results(state)
-        results |= standby.action_results(state, time.time())
-        results |= refresh_hold.action_results(state)
-        endpoints = (c.CLIENT_RELATION, c.VALKEY_RELATION)
-        related = {r.app.name for name in endpoints for r in self._hook.relations(name) if r.app}
-        results |= plain_port.action_results(state, related)
-        results |= advice.action_results(state, has_store=bool(self._hook.stores))
-        return results | external_access.action_results(state) | self._full_statuses(state)
 
-    def _full_statuses(self, state: ClusterState) -> dict[str, str]:
-        """Return the statuses with all their messages. Only the leader may read both."""
-        model = self._hook.model
-        results = {"unit-status": status.unit_rules(state).in_full(model.unit.status, state)}
-        if model.unit.is_leader():
-            results["app-status"] = status.app_rules(state).in_full(model.app.status, state)
-        return results
+def _full_statuses(hook: Hook, state: ClusterState) -> dict[str, str]:
+    """Return the statuses with all their messages. Only the leader may read both."""
+    model = hook.model
+    results = {"unit-status": status.unit_rules(state).in_full(model.unit.status, state)}
+    if model.unit.is_leader():
+        results["app-status"] = status.app_rules(state).in_full(model.app.status, state)
+    return results
 
-    # Passwords
 
-    @action
-    def _on_get_admin_password(self, _: ops.ActionEvent) -> dict[str, str]:
-        credentials = self._credentials()
-        name = credentials.administrator(c.REDIS)
-        return {"redis-password": credentials[acl.ADMIN], "username": name}
+# Passwords
 
-    @action
-    def _on_get_sentinel_password(self, _: ops.ActionEvent) -> dict[str, str]:
-        return {"sentinel-password": self._credentials()[acl.SENTINEL_ADMIN]}
 
-    def _credentials(self) -> acl.Credentials:
-        try:
-            content = self._hook.peers.secret()
-        except CredentialsRefusedError as e:
-            raise ActionError(messages.PASSWORDS_REFUSED) from e
-        if content is None:
-            raise ActionError(messages.PASSWORDS_NOT_MADE)
-        return passwords.parse(content)
+def get_initial_admin_password(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    credentials = _credentials(hook)
+    name = credentials.administrator(c.REDIS)
+    return {"redis-password": credentials[acl.ADMIN], "username": name}
 
-    @action
-    def _on_rotate_passwords(self, event: ops.ActionEvent) -> dict[str, str]:
-        require_leader(self._hook)
-        state, user = collect(self._hook), plain(event.params.get("user", ""))
-        credentials, chosen = state.credentials, state.passwords.wanted
-        if event.params.get("revoke") and not acl.is_relation_user(user):
-            raise ActionError(messages.REVOKE_NEEDS_RELATION_USER)
-        if event.params.get("client-certificate"):
-            return self._replace_client_certificate(state, user)
-        if acl.is_relation_user(user):
-            users = sorted(each.name for each in credentials.relation_users) if credentials else []
-            if user not in users:
-                existing = ", ".join(users) or "none"
-                raise ActionError(messages.NO_SUCH_RELATION.format(user=user, users=existing))
-            if event.params.get("revoke"):
-                return self._revoke_passwords(state, user)
-        elif user and user not in acl.NAMES:
-            names = ", ".join(acl.NAMES)
-            raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
-        elif problem := state.passwords.problem:
-            raise ActionError(messages.CHOSEN_UNKNOWN.format(problem=problem))
-        elif user in chosen:
-            raise ActionError(messages.CHOSEN_ELSEWHERE.format(user=user))
-        # Refuse to rotate again until the client acknowledges its current password. Otherwise a
-        # client that still uses the previous password would be locked out. Skip this check for the
-        # valkey-client relation, which has no explicit acknowledgement.
-        is_taken = not credentials or user not in credentials.previous or acl.is_valkey_user(user)
-        if not (is_taken and password_rotation.is_settled(state)):
-            apps = (each.app for each in state.clients.related if each.user == user)
-            on = state.units(password_rotation.hosts_behind(state)) or ", ".join(apps) or state.app
-            raise ActionError(messages.STILL_ROTATING.format(units=on))
-        names = [user] if user else [name for name in acl.NAMES if name not in chosen]
-        execute(self._hook, password_rotation.RenewPasswords(tuple(names)), state)
-        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
-        return {"users": ", ".join(names)}
 
-    def _revoke_passwords(self, state: ClusterState, user: str) -> dict[str, str]:
-        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
-        execute(self._hook, password_rotation.RevokePasswords(user), state)
-        silent = {*state.planned} - (state.redis.keys() & state.sentinels.keys())
-        return {"users": user} | ({"unreachable": state.units(silent)} if silent else {})
+def get_sentinel_password(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    return {"sentinel-password": _credentials(hook)[acl.SENTINEL_ADMIN]}
 
-    def _replace_client_certificate(self, state: ClusterState, user: str) -> dict[str, str]:
-        if user:
-            raise ActionError(messages.CERTIFICATE_OR_USER)
-        if not password_rotation.is_settled(state):
-            on = state.units(password_rotation.hosts_behind(state)) or state.app
-            raise ActionError(messages.STILL_ROTATING.format(units=on))
-        execute(self._hook, password_rotation.RenewCertificate(), state)
-        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
-        return {"client-certificate": messages.CERTIFICATE_REPLACED}
 
-    # The primary and its data
+def _credentials(hook: Hook) -> acl.Credentials:
+    try:
+        content = hook.peers.secret()
+    except CredentialsRefusedError as e:
+        raise ActionError(messages.PASSWORDS_REFUSED) from e
+    if content is None:
+        raise ActionError(messages.PASSWORDS_NOT_MADE)
+    return passwords.parse(content)
 
-    @action
-    def _on_switchover(self, event: ops.ActionEvent) -> dict[str, str]:
-        require_leader(self._hook)
-        unit, hosts = plain(event.params.get("unit", "")), self._hook.hosts
-        state = collect(self._hook)
-        targets = [hosts.unit(h) for h in state.planned if h != state.agreed_primary]
-        if unit and unit not in (*targets, hosts.unit(state.agreed_primary or state.host)):
-            raise ActionError(messages.NO_SUCH_UNIT.format(unit=unit, units=", ".join(targets)))
-        after = self._switch(state, hosts.of(unit) if unit else None)
-        return {"primary": hosts.unit(str(after.agreed_primary))}
 
-    def _switch(self, state: ClusterState, target: str | None = None) -> ClusterState:
-        """Switch over to ``target``, or to any eligible replica."""
-        after = reconcile(self._hook, Switchover(target))
-        primary = after.agreed_primary
-        if primary is None or (primary != target if target else primary == state.agreed_primary):
-            reason = after.with_unit_names(_why_not_switched(after))
-            raise ActionError(messages.NOT_SWITCHED.format(reason=reason))
-        return after
+def rotate_passwords(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    state, user = collect(hook), plain(event.params.get("user", ""))
+    credentials, chosen = state.credentials, state.passwords.wanted
+    if event.params.get("revoke") and not acl.is_relation_user(user):
+        raise ActionError(messages.REVOKE_NEEDS_RELATION_USER)
+    if event.params.get("client-certificate"):
+        return _replace_client_certificate(hook, state, user)
+    if acl.is_relation_user(user):
+        users = sorted(each.name for each in credentials.relation_users) if credentials else []
+        if user not in users:
+            existing = ", ".join(users) or "none"
+            raise ActionError(messages.NO_SUCH_RELATION.format(user=user, users=existing))
+        if event.params.get("revoke"):
+            return _revoke_passwords(hook, state, user)
+    elif user and user not in acl.NAMES:
+        names = ", ".join(acl.NAMES)
+        raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
+    elif problem := state.passwords.problem:
+        raise ActionError(messages.CHOSEN_UNKNOWN.format(problem=problem))
+    elif user in chosen:
+        raise ActionError(messages.CHOSEN_ELSEWHERE.format(user=user))
+    # Refuse to rotate again until the client acknowledges its current password. Otherwise a
+    # client that still uses the previous password would be locked out. Skip this check for the
+    # valkey-client relation, which has no explicit acknowledgement.
+    is_taken = not credentials or user not in credentials.previous or acl.is_valkey_user(user)
+    if not (is_taken and password_rotation.is_settled(state)):
+        apps = (each.app for each in state.clients.related if each.user == user)
+        on = state.units(password_rotation.hosts_behind(state)) or ", ".join(apps) or state.app
+        raise ActionError(messages.STILL_ROTATING.format(units=on))
+    names = [user] if user else [name for name in acl.NAMES if name not in chosen]
+    execute(hook, password_rotation.RenewPasswords(tuple(names)), state)
+    schedule_hook(hook, (messages.WHY_ROTATING,), state)
+    return {"users": ", ".join(names)}
 
-    @action
-    def _on_force_failover(self, event: ops.ActionEvent) -> dict[str, str]:
-        return force_failover(self._hook, event)
 
-    @action
-    def _on_pre_refresh_check(self, _: ops.ActionEvent) -> dict[str, str]:
-        require_leader(self._hook)
-        state = collect(self._hook)
-        reason = upgrade.why_not_now(state)
-        if reason is not None:
-            raise ActionError(messages.NOT_NOW.format(reason=state.with_unit_names(reason)))
-        # Make the lowest-numbered unit the primary. A refresh replaces that unit's pod last, so
-        # the primary then has to move only once during the refresh.
-        last = state.planned[0]
-        if state.agreed_primary != last:
-            state = self._switch(state, last)
-        results = versions.refresh_check_results(state, formats([last], state).get(last))
-        return results | refresh_hold.check_results(state)
+def _revoke_passwords(hook: Hook, state: ClusterState, user: str) -> dict[str, str]:
+    schedule_hook(hook, (messages.WHY_ROTATING,), state)
+    execute(hook, password_rotation.RevokePasswords(user), state)
+    silent = {*state.planned} - (state.redis.keys() & state.sentinels.keys())
+    return {"users": user} | ({"unreachable": state.units(silent)} if silent else {})
 
-    @action
-    def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:
-        require_leader(self._hook)
-        app = self._hook.model.app.name
-        if plain(event.params["application"]) != app:
-            raise ActionError(messages.NOT_CONFIRMED.format(app=app))
-        state = collect(self._hook)
-        if not has_lost_all(state):
-            raise ActionError(messages.NOT_ALL_LOST.format(reason=why_not_all_lost(state)))
-        execute(self._hook, SetAppData(c.STARTED_EMPTY_KEY, str(int(time.time() * 1000))), state)
-        execute(self._hook, START_EMPTY, state)
-        reconcile(self._hook, Routine())
-        return {"primary": state.unit(state.recorded_primary)}
 
-    @action
-    def _on_repair_data(self, event: ops.ActionEvent) -> dict[str, str]:
-        confirmed, state = event.params["bytes"], collect(self._hook)
-        reason = why_no_repair(state, confirmed)
-        if reason is not None:
-            raise ActionError(reason)
-        assert state.volume.damage
-        total = state.volume.damage.total
-        execute(self._hook, PermitRepair(confirmed), state)
-        if state.volume.damage.is_whole:
-            # From now on the files show whether this unit is empty.
-            execute(self._hook, SetUnitData(c.DATA_TIME_KEY, ""), state)
-        return {"before": str(total), "after": str(total - confirmed)}
+def _replace_client_certificate(hook: Hook, state: ClusterState, user: str) -> dict[str, str]:
+    if user:
+        raise ActionError(messages.CERTIFICATE_OR_USER)
+    if not password_rotation.is_settled(state):
+        on = state.units(password_rotation.hosts_behind(state)) or state.app
+        raise ActionError(messages.STILL_ROTATING.format(units=on))
+    execute(hook, password_rotation.RenewCertificate(), state)
+    schedule_hook(hook, (messages.WHY_ROTATING,), state)
+    return {"client-certificate": messages.CERTIFICATE_REPLACED}
 
-    @action
-    def _on_choose_data(self, event: ops.ActionEvent) -> dict[str, str]:
-        kept, state = event.params["keep"], collect(self._hook, Overview())
-        keeps_volume, is_confirmed = kept == "volume", event.params.get("confirm", False)
-        if reason := foreign_data.why_no_choice(state, keeps_volume, is_confirmed):
-            raise ActionError(reason)
-        if keeps_volume:
-            self._require_loadable_volume(state)
-            execute(self._hook, foreign_data.request_step(state), state)
-        else:
-            self._hook.redis.drop_data()
-        reconcile(self._hook, Routine())
-        return {"kept": kept}
 
-    def _require_loadable_volume(self, state: ClusterState) -> None:
-        """Load this volume's data in a temporary Redis, since an adoption deletes all other."""
-        agent = self._hook.redis_agent
-        image = agent.image()
-        agent.chown_storage(image.user, image.group)
-        modules = server_setup.files_to_load(state, image.modules)
-        settings = state.setup.in_use.settings
-        if reason := agent.check_data(image, modules, settings, state.config.databases):
-            raise ActionError(messages.NOT_LOADABLE.format(reason=reason))
+# The primary and its data
+
+
+def switchover(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    unit, hosts = plain(event.params.get("unit", "")), hook.hosts
+    state = collect(hook)
+    targets = [hosts.unit(h) for h in state.planned if h != state.agreed_primary]
+    if unit and unit not in (*targets, hosts.unit(state.agreed_primary or state.host)):
+        raise ActionError(messages.NO_SUCH_UNIT.format(unit=unit, units=", ".join(targets)))
+    after = _switch(hook, state, hosts.of(unit) if unit else None)
+    return {"primary": hosts.unit(str(after.agreed_primary))}
+
+
+def _switch(hook: Hook, state: ClusterState, target: str | None = None) -> ClusterState:
+    """Switch over to ``target``, or to any eligible replica."""
+    after = reconcile(hook, Switchover(target))
+    primary = after.agreed_primary
+    if primary is None or (primary != target if target else primary == state.agreed_primary):
+        reason = after.with_unit_names(_why_not_switched(after))
+        raise ActionError(messages.NOT_SWITCHED.format(reason=reason))
+    return after
+
+
+def pre_refresh_check(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    state = collect(hook)
+    reason = upgrade.why_not_now(state)
+    if reason is not None:
+        raise ActionError(messages.NOT_NOW.format(reason=state.with_unit_names(reason)))
+    # Make the lowest-numbered unit the primary. A refresh replaces that unit's pod last, so
+    # the primary then has to move only once during the refresh.
+    last = state.planned[0]
+    if state.agreed_primary != last:
+        state = _switch(hook, state, last)
+    results = versions.refresh_check_results(state, formats([last], state).get(last))
+    return results | refresh_hold.check_results(state)
+
+
+def start_empty(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    app = hook.model.app.name
+    if plain(event.params["application"]) != app:
+        raise ActionError(messages.NOT_CONFIRMED.format(app=app))
+    state = collect(hook)
+    if not has_lost_all(state):
+        raise ActionError(messages.NOT_ALL_LOST.format(reason=why_not_all_lost(state)))
+    execute(hook, SetAppData(c.STARTED_EMPTY_KEY, str(int(time.time() * 1000))), state)
+    execute(hook, START_EMPTY, state)
+    reconcile(hook, Routine())
+    return {"primary": state.unit(state.recorded_primary)}
+
+
+def repair_data(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    confirmed, state = event.params["bytes"], collect(hook)
+    reason = why_no_repair(state, confirmed)
+    if reason is not None:
+        raise ActionError(reason)
+    assert state.volume.damage
+    total = state.volume.damage.total
+    execute(hook, PermitRepair(confirmed), state)
+    if state.volume.damage.is_whole:
+        # From now on the files show whether this unit is empty.
+        execute(hook, SetUnitData(c.DATA_TIME_KEY, ""), state)
+    return {"before": str(total), "after": str(total - confirmed)}
+
+
+def choose_data(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    kept, state = event.params["keep"], collect(hook, Overview())
+    keeps_volume, is_confirmed = kept == "volume", event.params.get("confirm", False)
+    if reason := foreign_data.why_no_choice(state, keeps_volume, is_confirmed):
+        raise ActionError(reason)
+    if keeps_volume:
+        _require_loadable_volume(hook, state)
+        execute(hook, foreign_data.request_step(state), state)
+    else:
+        hook.redis.drop_data()
+    reconcile(hook, Routine())
+    return {"kept": kept}
+
+
+def _require_loadable_volume(hook: Hook, state: ClusterState) -> None:
+    """Load this volume's data in a temporary Redis, since an adoption deletes all other."""
+    agent = hook.redis_agent
+    image = agent.image()
+    agent.chown_storage(image.user, image.group)
+    modules = server_setup.files_to_load(state, image.modules)
+    settings = state.setup.in_use.settings
+    if reason := agent.check_data(image, modules, settings, state.config.databases):
+        raise ActionError(messages.NOT_LOADABLE.format(reason=reason))
 
 
 def _why_not_switched(state: ClusterState) -> str:

@@ -10,7 +10,6 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import action, require_leader
 from context.hook import Hook
 from core.state import ClusterState
 from core.steps import SetAppData
@@ -38,96 +37,86 @@ _FENCE_MESSAGES = {
 }
 
 
-class StandbyActions(ops.Object):
-    """Handlers of ``follow`` and ``promote-to-primary``."""
+def follow(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    state = reconcile(hook, Routine())
+    try:
+        return _follow(hook, event, state)
+    except ActionError:
+        if standby.was_promoted(state) and state.standby.order:
+            # This application is a promoted standby. It monitors its former source for writes
+            # only while the old replication request is in the peer databag. ``_check_source``
+            # removed that request, so put it back.
+            execute(hook, SetAppData(c.ORDER_KEY, state.standby.order.encode()), state)
+            reconcile(hook, Routine())
+        raise
 
-    def __init__(self, charm: ops.CharmBase, hook: Hook):
-        super().__init__(charm, "following-actions")
-        self._hook = hook
-        self.framework.observe(charm.on.follow_action, self._on_follow)
-        self.framework.observe(charm.on.promote_to_primary_action, self._on_promote)
 
-    @action
-    def _on_follow(self, event: ops.ActionEvent) -> dict[str, str]:
-        require_leader(self._hook)
-        state = reconcile(self._hook, Routine())
-        try:
-            return self._follow(event, state)
-        except ActionError:
-            if standby.was_promoted(state) and state.standby.order:
-                # This application is a promoted standby. It monitors its former source for writes
-                # only while the old replication request is in the peer databag. ``_check_source``
-                # removed that request, so put it back.
-                execute(self._hook, SetAppData(c.ORDER_KEY, state.standby.order.encode()), state)
-                reconcile(self._hook, Routine())
-            raise
+def _follow(hook: Hook, event: ops.ActionEvent, state: ClusterState) -> dict[str, str]:
+    replaces_data = bool(event.params.get("replace-data"))
+    state, report = _check_source(hook, state)
+    if reason := standby.why_not_now(state):
+        raise ActionError(messages.NOT_FOLLOWING_NOW.format(reason=reason))
+    has_data = standby.has_data(standby.primary_view(state))
+    if has_data and not replaces_data:
+        raise ActionError(messages.NEEDS_CONSENT)
+    saves = has_data and bool(hook.stores) and not event.params.get("skip-backup")
+    if saves:
+        # Fail now if the backup store is misconfigured, before Redis is made read-only.
+        object_stores.request(hook, Work.BACKUP)
+    for step in standby.begin_steps(state, report, replaces_data, saves):
+        execute(hook, step, state)
+    reconcile(hook, Routine())
+    assert state.standby.source
+    results = {"source": state.standby.source.name, "saves-first": "yes" if saves else "no"}
+    return results | ({"warning": report.warning} if report.warning else {})
 
-    def _follow(self, event: ops.ActionEvent, state: ClusterState) -> dict[str, str]:
-        replaces_data = bool(event.params.get("replace-data"))
-        state, report = self._check_source(state)
-        if reason := standby.why_not_now(state):
-            raise ActionError(messages.NOT_FOLLOWING_NOW.format(reason=reason))
-        has_data = standby.has_data(standby.primary_view(state))
-        if has_data and not replaces_data:
-            raise ActionError(messages.NEEDS_CONSENT)
-        saves = has_data and bool(self._hook.stores) and not event.params.get("skip-backup")
-        if saves:
-            # Fail now if the backup store is misconfigured, before Redis is made read-only.
-            object_stores.request(self._hook, Work.BACKUP)
-        for step in standby.begin_steps(state, report, replaces_data, saves):
-            execute(self._hook, step, state)
-        reconcile(self._hook, Routine())
-        assert state.standby.source
-        results = {"source": state.standby.source.name, "saves-first": "yes" if saves else "no"}
-        return results | ({"warning": report.warning} if report.warning else {})
 
-    def _check_source(self, state: ClusterState) -> tuple[ClusterState, SourceReport]:
-        """Wait until the pod agent has checked the replication source (another Redis deployment).
+def _check_source(hook: Hook, state: ClusterState) -> tuple[ClusterState, SourceReport]:
+    """Wait until the pod agent has checked the replication source (another Redis deployment).
 
-        Raises ActionError if the check fails or times out.
-        """
-        if not state.standby.secret:
-            raise ActionError(messages.NO_SOURCE)
-        if state.standby.order and not standby.current_order(state):
-            # The peer databag still has a replication request that no longer applies. Remove the
-            # request, so that the pod agent checks the source as if it were newly configured.
-            execute(self._hook, SetAppData(c.ORDER_KEY, ""), state)
-            state = reconcile(self._hook, Routine())
-        deadline_s = time.monotonic() + CHECK_LIMIT_S
-        while not (state.standby.problem or standby.current_report(state)):
-            if time.monotonic() > deadline_s:
-                raise ActionError(messages.NOT_CHECKED)
-            time.sleep(c.PASS_PAUSE_S)
-            view = replace(state.standby, report=self._hook.redis_agent.source_report())
-            state = replace(state, standby=view)
-        report = standby.current_report(state)
-        is_confirmable = report and report.has_diverged and not state.standby.problem
-        if (refusal := standby.why_refused(state)) and not is_confirmable:
-            raise ActionError(refusal)
-        assert report
-        return state, report
+    Raises ActionError if the check fails or times out.
+    """
+    if not state.standby.secret:
+        raise ActionError(messages.NO_SOURCE)
+    if state.standby.order and not standby.current_order(state):
+        # The peer databag still has a replication request that no longer applies. Remove the
+        # request, so that the pod agent checks the source as if it were newly configured.
+        execute(hook, SetAppData(c.ORDER_KEY, ""), state)
+        state = reconcile(hook, Routine())
+    deadline_s = time.monotonic() + CHECK_LIMIT_S
+    while not (state.standby.problem or standby.current_report(state)):
+        if time.monotonic() > deadline_s:
+            raise ActionError(messages.NOT_CHECKED)
+        time.sleep(c.PASS_PAUSE_S)
+        view = replace(state.standby, report=hook.redis_agent.source_report())
+        state = replace(state, standby=view)
+    report = standby.current_report(state)
+    is_confirmable = report and report.has_diverged and not state.standby.problem
+    if (refusal := standby.why_refused(state)) and not is_confirmable:
+        raise ActionError(refusal)
+    assert report
+    return state, report
 
-    @action
-    def _on_promote(self, event: ops.ActionEvent) -> dict[str, str]:
-        require_leader(self._hook)
-        is_forced, state = bool(event.params.get("force")), reconcile(self._hook, Routine())
-        if not standby.is_read_only(state):
-            raise ActionError(messages.SERVES_ALREADY)
-        if not (is_forced or standby.follows(state)):
-            raise ActionError(messages.NEEDS_FORCE)
-        try:
-            promotion = self._hook.any_agent(state).promote_standby(is_forced)
-        except RefusedError as e:
-            text = messages.STANDBY_NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
-            logger.warning("%s", text)
-            raise ActionError(text) from e
-        # A promotion must increase the standby epoch, but the primary may report an outdated one.
-        epoch = max(promotion.standby_epoch, standby.epoch(state) + 1)
-        execute(self._hook, SetAppData(c.STANDBY_EPOCH_KEY, str(epoch)), state)
-        results = _results(state, promotion)
-        logger.info("Promoted in standby epoch %d: %s", epoch, results)
-        reconcile(self._hook, Routine())
-        return results
+
+def promote_to_primary(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    is_forced, state = bool(event.params.get("force")), reconcile(hook, Routine())
+    if not standby.is_read_only(state):
+        raise ActionError(messages.SERVES_ALREADY)
+    if not (is_forced or standby.follows(state)):
+        raise ActionError(messages.NEEDS_FORCE)
+    try:
+        promotion = hook.any_agent(state).promote_standby(is_forced)
+    except RefusedError as e:
+        text = messages.STANDBY_NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
+        logger.warning("%s", text)
+        raise ActionError(text) from e
+    # A promotion must increase the standby epoch, but the primary may report an outdated one.
+    epoch = max(promotion.standby_epoch, standby.epoch(state) + 1)
+    execute(hook, SetAppData(c.STANDBY_EPOCH_KEY, str(epoch)), state)
+    results = _results(state, promotion)
+    logger.info("Promoted in standby epoch %d: %s", epoch, results)
+    reconcile(hook, Routine())
+    return results
 
 
 def _results(before: ClusterState, promotion: StandbyPromotion) -> dict[str, str]:

@@ -7,7 +7,6 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import action, require_leader
 from context.hook import Hook
 from core.acl_policy import passwords
 from core.parsers.source import MAX_ADDRESSES
@@ -26,56 +25,44 @@ through failovers and scaling. The alternative, a Kubernetes Service, would need
 """
 
 
-class StandbyCredentialsActions(ops.Object):
-    """Handlers of ``get-follower-credentials`` and ``revoke-follower-credentials``."""
+def get_follower_credentials(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
+    state, password = _collect(hook)
+    if not password or event.params.get("rotate"):
+        password = passwords.new_password()
+        _set_password(hook, state, password)
+    external = state.exposure.record
+    hosts = (hook.hosts.of(f"{state.app}/{number}") for number in range(NAMED_UNITS))
+    results = {
+        "address": f"{primary_service.service_host(state)}:{c.REDIS_PORT}",
+        "replicas": ",".join(f"{host}:{c.REDIS_PORT}" for host in hosts),
+        "username": c.STANDBY_USER,
+        "password": password,
+        "tls-ca": tls_rollout.ca_bundle_of(state, state.host),
+        "external.address": external.primary[0] if external.primary else "",
+        "external.replicas": ",".join(external.replicas[:MAX_ADDRESSES]),
+    }
+    return {key: text for key, text in results.items() if text}
 
-    def __init__(self, charm: ops.CharmBase, hook: Hook):
-        super().__init__(charm, "follower-credentials-actions")
-        self._hook = hook
-        self.framework.observe(charm.on.get_follower_credentials_action, self._on_get)
-        self.framework.observe(charm.on.revoke_follower_credentials_action, self._on_revoke)
 
-    @action
-    def _on_get(self, event: ops.ActionEvent) -> dict[str, str]:
-        state, password = self._collect()
-        if not password or event.params.get("rotate"):
-            password = passwords.new_password()
-            self._set_password(state, password)
-        external = state.exposure.record
-        results = {
-            "address": f"{primary_service.service_host(state)}:{c.REDIS_PORT}",
-            "replicas": ",".join(self._address(number) for number in range(NAMED_UNITS)),
-            "username": c.STANDBY_USER,
-            "password": password,
-            "tls-ca": tls_rollout.ca_bundle_of(state, state.host),
-            "external.address": external.primary[0] if external.primary else "",
-            "external.replicas": ",".join(external.replicas[:MAX_ADDRESSES]),
-        }
-        return {key: text for key, text in results.items() if text}
+def revoke_follower_credentials(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
+    state, password = _collect(hook)
+    if password:
+        _set_password(hook, state, "")
+    return {"revoked": c.STANDBY_USER if password else "none"}
 
-    @action
-    def _on_revoke(self, _: ops.ActionEvent) -> dict[str, str]:
-        state, password = self._collect()
-        if password:
-            self._set_password(state, "")
-        return {"revoked": c.STANDBY_USER if password else "none"}
 
-    def _address(self, number: int) -> str:
-        host = self._hook.hosts.of(f"{self._hook.model.app.name}/{number}")
-        return f"{host}:{c.REDIS_PORT}"
+def _collect(hook: Hook) -> tuple[ClusterState, str]:
+    """Return the cluster state and the password that standbys log in with (empty if unset)."""
+    state = collect(hook)
+    if state.passwords.are_refused:
+        raise ActionError(messages.PASSWORDS_REFUSED)
+    if state.credentials is None:
+        raise ActionError(messages.PASSWORDS_NOT_MADE)
+    return state, state.credentials.standby_password
 
-    def _collect(self) -> tuple[ClusterState, str]:
-        """Return the cluster state and the password that standbys log in with (empty if unset)."""
-        require_leader(self._hook)
-        state = collect(self._hook)
-        if state.passwords.are_refused:
-            raise ActionError(messages.PASSWORDS_REFUSED)
-        if state.credentials is None:
-            raise ActionError(messages.PASSWORDS_NOT_MADE)
-        return state, state.credentials.standby_password
 
-    def _set_password(self, state: ClusterState, password: str) -> None:
-        assert state.credentials
-        step = password_rotation.set_standby_password(state.credentials, password)
-        execute(self._hook, step, state)
-        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
+def _set_password(hook: Hook, state: ClusterState, password: str) -> None:
+    assert state.credentials
+    step = password_rotation.set_standby_password(state.credentials, password)
+    execute(hook, step, state)
+    schedule_hook(hook, (messages.WHY_ROTATING,), state)
