@@ -12,11 +12,12 @@ import ops
 
 import constants as c
 import messages
-from backups.history import FlushEntry, History, Span
+from backups.listing import Listing
 from backups.request import JobRequest
 from context.hook import Hook
 from core.backup_format import timelines
 from core.backup_format.manifests import Manifest
+from core.backup_format.timelines import RecoveryWindow, Timeline
 from core.parsers import timestamps
 from core.parsers.options import plain
 from core.triggers import Routine
@@ -95,14 +96,12 @@ def list_backups(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
         text = messages.NOT_LISTED.format(reason=e)
         logger.warning("%s", text)
         raise ActionError(text) from e
-    manifests, history_line, *test_lines = printed.splitlines()
-    history, model = History.decode(history_line), hook.model.name
+    listing, model = Listing.decode(printed), hook.model.name
     as_json = event.params.get("output") == "json"
-    rows = [_row(Manifest.decode(each), model) for each in json.loads(manifests)]
+    rows = [_row(each, model) for each in listing.manifests]
     text, left_out = _render_within_limit(rows, _json if as_json else _table)
     results, warnings = {"backups": text}, [*(each.text for each in log), left_out]
-    periods = [_period_row(each, model) for each in history.spans]
-    flushes = [_flush_row(each, model) for each in history.deletions]
+    periods, flushes = _period_rows(listing.periods, model), _flush_rows(listing.periods, model)
     kept = timelines.thin_flushes(flushes[::-1], MAX_HISTORY_ROWS, _kind_of_flush)[::-1]
     for name, rows, listed, table in (
         ("periods", periods, periods[:MAX_HISTORY_ROWS], _period_table),
@@ -113,8 +112,8 @@ def list_backups(hook: Hook, event: ops.ActionEvent) -> dict[str, str]:
         if len(listed) < len(rows):
             cut = messages.HISTORY_CUT.format(all=len(rows), what=name, listed=len(listed))
             warnings.append(cut)
-    if tests := [each for each in map(RestoreTest.decode, test_lines) if each]:
-        results["restore-tests"] = (_test_json if as_json else _test_table)(tests, model)
+    if listing.tests:
+        results["restore-tests"] = _test_results(listing.tests, model, as_json)
     if warning := "; ".join(part for part in warnings if part):
         logger.warning("%s", warning)
         results["warning"] = warning
@@ -238,31 +237,42 @@ def _row(manifest: Manifest, own_model: str) -> Row:
     return {**_bare_row(manifest.backup_id), **known}
 
 
-def _owner(entry: Span | FlushEntry | RestoreTest, own_model: str) -> Row:
+def _owner(entry: Timeline | RestoreTest, own_model: str) -> Row:
     model: Row = {} if entry.model == own_model else {"model": entry.model}
     return {"application": entry.application, **model}
 
 
-def _period_row(span: Span, own_model: str) -> Row:
-    timeline: Row = {"timeline": span.timeline} if span.timeline else {}
-    return {
-        "from": timestamps.format_ms(span.from_ms),
-        "to": timestamps.format_ms(span.until_ms),
-        "restorable": bool(span.timeline),
-        **timeline,
-        **_owner(span, own_model),
-    }
+def _period_rows(periods: Sequence[RecoveryWindow], own_model: str) -> list[Row]:
+    """Return the rows of the recovery windows and of the gaps between them, newest first."""
+    spans = [(each, each.timeline, True) for each in periods]
+    gaps = [(each, each.after.timeline, False) for each in timelines.holes(periods)]
+    rows: list[Row] = [
+        {
+            "from": timestamps.format_ms(span.from_ms),
+            "to": timestamps.format_ms(span.until_ms),
+            "restorable": is_restorable,
+            **({"timeline": timeline.name} if is_restorable else {}),
+            **_owner(timeline, own_model),
+        }
+        for span, timeline, is_restorable in (*spans, *gaps)
+    ]
+    return sorted(rows, key=lambda row: (row["from"], row["to"]), reverse=True)
 
 
-def _flush_row(deletion: FlushEntry, own_model: str) -> Row:
-    database: Row = {} if deletion.database is None else {"database": deletion.database}
-    return {
-        "restore-to-time": timestamps.format_ms(deletion.time_ms),
-        "before": deletion.command,
-        "timeline": deletion.timeline,
-        **_owner(deletion, own_model),
-        **database,
-    }
+def _flush_rows(periods: Sequence[RecoveryWindow], own_model: str) -> list[Row]:
+    """Return the rows of the FLUSHALL and FLUSHDB commands, newest first."""
+    rows: list[Row] = [
+        {
+            "restore-to-time": timestamps.format_ms(flush.time_ms),
+            "before": flush.command,
+            "timeline": period.timeline.name,
+            **_owner(period.timeline, own_model),
+            **({} if flush.database is None else {"database": flush.database}),
+        }
+        for period in periods
+        for flush in period.flushes
+    ]
+    return sorted(rows, key=lambda row: row["restore-to-time"], reverse=True)
 
 
 def _kind_of_flush(row: Row) -> Hashable:
@@ -276,60 +286,44 @@ def _json(rows: Sequence[Mapping[str, object]]) -> str:
 def _table(rows: Sequence[Row]) -> str:
     if not rows:
         return "No backups found."
-    head = ["backup-id", "backup-status", "application", "size", "keys"]
-    return _columns(head, [_cells(row) for row in rows])
+    sized = [
+        {**row, "size": size_text(int(row["size"]))} if "size" in row else row for row in rows
+    ]
+    return _columns(["backup-id", "backup-status", "application", "size", "keys"], sized)
 
 
 def _period_table(rows: Sequence[Row]) -> str:
-    cells = [
-        [str(row["from"]), str(row["to"]), str(row.get("timeline", "hole")), _application(row)]
-        for row in rows
-    ]
-    return _columns(["from", "to", "timeline", "application"], cells)
+    named = [{"timeline": "hole", **row} for row in rows]
+    return _columns(["from", "to", "timeline", "application"], named)
 
 
 def _flush_table(rows: Sequence[Row]) -> str:
-    head = ["restore-to-time", "before", "timeline"]
     last = ["database"] if any("database" in row for row in rows) else []
-    cells = [
-        [*(str(row[key]) for key in head), _application(row), *(str(row.get(k, "")) for k in last)]
-        for row in rows
-    ]
-    return _columns([*head, "application", *last], cells)
+    return _columns(["restore-to-time", "before", "timeline", "application", *last], rows)
 
 
-def _test_json(tests: Sequence[RestoreTest], own_model: str) -> str:
+def _test_results(tests: Sequence[RestoreTest], own_model: str, as_json: bool) -> str:
     rows = []
     for test in tests:
         row = {"time": name_at(test.began_s), "result": test.outcome.value, "target": test.target}
         figures = {"keys": test.keys, "size": test.data_bytes, "duration": test.duration_s}
-        details = figures if test.has_passed else {"reason": test.reason}
+        fields = figures if test.has_passed else {"reason": test.reason}
+        details = fields if as_json else {"details": test.details}
         rows.append({**row, **_owner(test, own_model), **details})
-    return _json(rows)
+    return _json(rows) if as_json else _columns(["time", "result", "application", "details"], rows)
 
 
-def _test_table(tests: Sequence[RestoreTest], own_model: str) -> str:
-    cells = [
-        [name_at(t.began_s), t.outcome.value, _application(_owner(t, own_model)), t.details]
-        for t in tests
-    ]
-    return _columns(["time", "result", "application", "details"], cells)
-
-
-def _columns(head: list[str], body: Sequence[list[str]]) -> str:
-    cells = [head, *body]
+def _columns(head: list[str], rows: Sequence[Mapping[str, object]]) -> str:
+    """Format the rows as a text table. A missing value leaves its cell empty."""
+    shown = ({**row, "application": _application(row)} for row in rows)
+    cells = [head, *([str(row.get(key, "")) for key in head] for row in shown)]
     widths = [max(len(line[column]) for line in cells) for column in range(len(head))]
     lines = [" | ".join(map(str.ljust, line, widths)).rstrip(" |") for line in cells]
     return "\n".join([lines[0], "-" * len(lines[0]), *lines[1:]])
 
 
-def _application(row: Row) -> str:
+def _application(row: Mapping[str, object]) -> str:
     return ".".join(str(row[key]) for key in ("model", "application") if key in row)
-
-
-def _cells(row: Row) -> list[str]:
-    size = size_text(int(row["size"])) if "size" in row else ""
-    return [str(row["backup-id"]), FINISHED, _application(row), size, str(row.get("keys", ""))]
 
 
 def _render_within_limit(

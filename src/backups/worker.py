@@ -3,7 +3,6 @@
 
 """The job process: it reads a request, then creates, restores or lists backups."""
 
-import json
 import logging
 import os
 import random
@@ -17,11 +16,12 @@ import messages
 from backups import archive, process, restore, restore_plan, snapshot
 from backups.archive import listed, read_manifests
 from backups.cleanup import delete_outdated
-from backups.history import History
 from backups.job import CancelledError, Job, Reporter
+from backups.listing import Listing
 from backups.request import JobRequest
 from backups.store import Store, StoreError
 from core.backup_format.manifests import Manifest
+from core.backup_format.timelines import RecoveryWindow
 from core.values.backups import Work
 from core.values.restore_tests import RestoreTest
 from errors import AdapterError, NameTakenError
@@ -107,38 +107,32 @@ def _note_backup(agent: BackupAgent, name: str) -> None:
 
 
 def print_list(request: JobRequest) -> int:
-    """Print the data for ``list-backups``, and return the exit code.
-
-    The first line is a JSON list of the encoded manifests, and the second is the ``History``. One
-    line for each ``RestoreTest`` follows.
-    """
+    """Print the ``Listing`` for ``list-backups``, and return the exit code."""
     deadline_s = time.monotonic() + _LIST_LIMIT_S
     try:
         store = process.open_store(request, _LIST_RETRY_S)
         names = listed(store)
         manifests = read_manifests(store, names, max(0.0, deadline_s - time.monotonic()))
-        history = _history(store, manifests)
-        tests = _restore_tests(store)
+        listing = Listing(manifests, _periods(store, manifests), _restore_tests(store))
     except AdapterError as e:
         logger.error("%s", e)
         return 1
     except BaseException as e:
         logger.error("%s", process.log_crash(e, request))
         return 1
-    print(json.dumps([each.encode() for each in manifests]))
-    print(history.encode(), *(each.encode() for each in tests), sep="\n", flush=True)
+    print(listing.encode(), flush=True)
     return 0
 
 
-def _history(store: Store, manifests: Sequence[Manifest]) -> History:
+def _periods(store: Store, manifests: Sequence[Manifest]) -> list[RecoveryWindow]:
     try:
         periods, damages = archive.survey(store, manifests)
     except StoreError as e:
         logger.warning("%s", messages.PERIODS_NOT_LISTED.format(reason=e))
-        return History()
+        return []
     for each in damages:
         logger.warning("%s", each.text)
-    return History.of(periods)
+    return periods
 
 
 def _restore_tests(store: Store) -> list[RestoreTest]:

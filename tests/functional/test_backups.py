@@ -31,6 +31,7 @@ from msgspec.structs import asdict, replace
 
 from backups import archive, snapshot, worker
 from backups.job import CancelledError, Job, Reporter
+from backups.listing import Listing
 from backups.request import JobRequest, StoreSettings
 from backups.restore import run_plan
 from backups.restore_plan import make as make_plan
@@ -357,7 +358,7 @@ def test_listing_reports_closed_port_before_action_times_out(info: dict[str, Any
 def list_in_subprocess(info: dict[str, Any]) -> list[Manifest]:
     request = JobRequest(Work.LIST, StoreSettings("s3", info, {}), ORIGIN)
     printed, _ = backup_process.JOB.ask(request.encode(), 60)
-    return [Manifest.decode(each) for each in json.loads(printed.splitlines()[0])]
+    return list(Listing.decode(printed).manifests)
 
 
 def test_cancelled_backup_leaves_no_objects(store: Store):

@@ -22,7 +22,7 @@ from ops import testing
 import constants as c
 import messages
 from actions.backup_actions import RESULT_LIMIT_BYTES
-from backups.history import History
+from backups.listing import Listing
 from backups.request import StoreSettings
 from core.backup_format.manifests import Manifest
 from core.backup_format.timelines import Base, Flush, RecoveryWindow, Segment, Timeline
@@ -458,9 +458,7 @@ OWN = Manifest("redis-k8s", MODEL, backup_id=NAMES[0], bytes=48_200_000, keys=12
 
 
 def stub_listing(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest, periods=()) -> None:
-    printed = (
-        f"{json.dumps([each.encode() for each in manifests])}\n{History.of(periods).encode()}"
-    )
+    printed = Listing(manifests, periods).encode()
     monkeypatch.setattr(JOB, "ask", lambda *_: (printed, []))
 
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 import constants as c
 import messages
-from backups.history import History
+from backups.listing import Listing
 from backups.request import JobRequest
 from core.values.backups import name_at, time_of
 from core.values.restore_tests import Outcome, RestoreTest
@@ -141,7 +141,7 @@ def test_losing_leadership_or_schedule_stops_restore_test(juju, tester, leader, 
 
 def test_list_backups_shows_restore_test_results(juju: Juju, monkeypatch):
     relate(juju, **S3, **KEYS)
-    printed = f"[]\n{History().encode()}\n{PASSED.encode()}"
+    printed = Listing(tests=[PASSED]).encode()
     monkeypatch.setattr(JOB, "ask", lambda *_: (printed, []))
     table = juju.action(1, "list-backups")["restore-tests"]
     assert table.splitlines()[-1] == f"{name_at(NOW_S)} | passed | redis-k8s   | {DETAILS}"

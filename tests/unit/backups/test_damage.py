@@ -10,6 +10,7 @@ import zlib
 import pytest
 from msgspec.structs import replace
 
+from actions.backup_actions import _period_rows
 from backups import archive, cleanup, restore_plan, worker
 from backups.request import JobRequest, StoreSettings
 from backups.uploader import Uploader, after_damage, find_base
@@ -107,8 +108,8 @@ def test_missing_segments_are_marked_by_restore_until_all_are_put_back():
 def test_list_shows_gap_and_names_segment(caplog):
     store = archived(1, 6)
     damage(store, 4)
-    history = worker._history(store, archive.read_manifests(store, archive.listed(store)))
-    assert [bool(each.timeline) for each in history.spans] == [True, False, True]
+    periods = worker._periods(store, archive.read_manifests(store, archive.listed(store)))
+    assert [row["restorable"] for row in _period_rows(periods, "")] == [True, False, True]
     assert "a segment is damaged: " in caplog.text
     assert "/*/0000000000000400-0000000000000500-*" in caplog.text
 
