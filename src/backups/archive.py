@@ -264,9 +264,8 @@ def _segments_around(
 ) -> tuple[Segment | None, list[Segment]]:
     """Return the last segment before a mark, and all segments in the hours from there to it."""
     listed: list[Segment] = []
-    for folder in reversed(
-        timelines.hour_folders(timeline.name, timeline.first_ms, mark.until_ms)
-    ):
+    folders = timelines.hour_folders(timeline.name, timeline.first_ms, mark.until_ms)
+    for folder in reversed(folders):
         listed += segments_in(store, timeline, folder)
         if earlier := [each for each in listed if each.last <= mark.first]:
             return max(earlier, key=lambda each: (each.last, each.until_ms)), listed

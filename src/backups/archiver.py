@@ -168,9 +168,8 @@ class Archiver:
                 return request, uploader
 
     def _store_failed(self, error: AdapterError) -> None:
-        self._update(
-            store_problem=str(error), is_store_protected=isinstance(error, ProtectedError)
-        )
+        is_protected = isinstance(error, ProtectedError)
+        self._update(store_problem=str(error), is_store_protected=is_protected)
         time.sleep(_PAUSE_S)
 
     def _publish(self, uploader: Uploader, last: Segment) -> None:

@@ -98,9 +98,5 @@ def _delete_segments(
 
 
 def _delete_objects(store: Store, paths: Iterable[str]) -> None:
-    pool = futures.ThreadPoolExecutor(archive.REQUESTS_AT_ONCE)
-    try:
-        for deletion in [pool.submit(store.delete, each) for each in paths]:
-            deletion.result()
-    finally:
-        pool.shutdown(cancel_futures=True)
+    with futures.ThreadPoolExecutor(archive.REQUESTS_AT_ONCE) as pool:
+        list(pool.map(store.delete, paths))

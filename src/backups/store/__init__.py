@@ -24,7 +24,6 @@ _MOST_PARTS_ANYWHERE, _MOST_PARTS = 1000, 10_000
 _LARGE_PART_BYTES = 64 << 20
 """The preferred maximum part size. Five parts are in memory at a time, and the charm container has
 1 GiB."""
-_PARTS_AT_ONCE = 3
 
 
 class Store:
@@ -82,9 +81,7 @@ class Store:
 
     def write(self, name: str, content: bytes | Iterable[bytes], expected_bytes: int = 0) -> None:
         """Write an object atomically. Errors raised by ``content`` propagate."""
-        self._bucket.write(
-            self._prefix + name, content, part_bytes(expected_bytes), _PARTS_AT_ONCE
-        )
+        self._bucket.write(self._prefix + name, content, part_bytes(expected_bytes))
 
     def delete(self, name: str) -> None:
         # Azure and GCS return an error for a missing object.

@@ -14,7 +14,7 @@ from obstore.store import AzureStore, GCSStore
 
 from backups.store import failures
 from backups.store.failures import LONGEST_PAUSE_S, Refusal, Retries, StoreError, TransientError
-from backups.store.settings import AzureSettings, GcsSettings, Route
+from backups.store.settings import PARTS_AT_ONCE, AzureSettings, GcsSettings
 
 if TYPE_CHECKING:
     from obstore.store import ClientConfig, RetryConfig
@@ -74,14 +74,12 @@ class AzureOrGcsBucket:
     def delete(self, key: str) -> None:
         self._request(lambda: self._client.delete(key))
 
-    def write(
-        self, key: str, content: bytes | Iterable[bytes], part_bytes: int, parts_at_once: int
-    ) -> None:
+    def write(self, key: str, content: bytes | Iterable[bytes], part_bytes: int) -> None:
         if isinstance(content, bytes):
             self._request(lambda: self._client.put(key, content))
             return
         with self._store_errors():
-            self._uploader.put(key, content, chunk_size=part_bytes, max_concurrency=parts_at_once)
+            self._uploader.put(key, content, chunk_size=part_bytes, max_concurrency=PARTS_AT_ONCE)
 
     def abort_uploads(self, key: str) -> None:
         """Do nothing: obstore cannot abort an upload."""
@@ -131,7 +129,11 @@ class AzureOrGcsBucket:
 def _client(
     settings: AzureSettings | GcsSettings, retries: "RetryConfig", has_large_requests: bool
 ) -> AzureStore | GCSStore:
-    options = _client_options(settings.route)
+    options: ClientConfig = {"allow_http": True, "timeout": _PART_LIMIT}
+    if settings.route.certificates:
+        options["root_certificate"] = settings.route.certificates
+    if settings.route.proxy:
+        options["proxy_url"] = settings.route.proxy_with_login
     if not has_large_requests:
         # Set a read timeout only for small requests. The timeout includes the time spent sending,
         # so it would abort large uploads.
@@ -151,12 +153,3 @@ def _client(
         client_options=options,
         retry_config=retries,
     )
-
-
-def _client_options(route: Route) -> "ClientConfig":
-    options: ClientConfig = {"allow_http": True, "timeout": _PART_LIMIT}
-    if route.certificates:
-        options["root_certificate"] = route.certificates
-    if route.proxy:
-        options["proxy_url"] = route.proxy.url_with_login
-    return options

@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 
 from backups.store.failures import DeniedError, MissingError, Retries, StoreError
 from backups.store.s3_client import RangeError, Response, S3Client
-from backups.store.settings import S3Settings
+from backups.store.settings import PARTS_AT_ONCE, S3Settings
 
 logger = logging.getLogger(__name__)
 
@@ -74,9 +74,7 @@ class S3Bucket:
     def delete(self, key: str) -> None:
         self._request("delete_object", Key=key)
 
-    def write(
-        self, key: str, content: bytes | Iterable[bytes], part_bytes: int, parts_at_once: int
-    ) -> None:
+    def write(self, key: str, content: bytes | Iterable[bytes], part_bytes: int) -> None:
         if isinstance(content, bytes) and len(content) <= _SINGLE_REQUEST_BYTES:
             self._request("put_object", Key=key, **_body(content))
             return
@@ -88,7 +86,7 @@ class S3Bucket:
         created = self._request("create_multipart_upload", Key=key)
         upload = self._required(created.upload_id, "UploadId")
         try:
-            sent = self._send_parts(key, upload, itertools.chain([first], parts), parts_at_once)
+            sent = self._send_parts(key, upload, itertools.chain([first], parts))
             self._complete(key, upload, sent)
         except BaseException:
             try:
@@ -104,15 +102,13 @@ class S3Bucket:
 
     # Multipart uploads
 
-    def _send_parts(
-        self, key: str, upload: str, parts: Iterable[bytes], at_once: int
-    ) -> list[_SentPart]:
-        """Upload parts in parallel. To limit memory use, send at most ``at_once`` at a time."""
+    def _send_parts(self, key: str, upload: str, parts: Iterable[bytes]) -> list[_SentPart]:
+        """Upload parts in parallel. To limit memory use, send only a few at a time."""
         sent: list[_SentPart] = []
         sending: deque[Future[_SentPart]] = deque()
-        with ThreadPoolExecutor(at_once) as pool:
+        with ThreadPoolExecutor(PARTS_AT_ONCE) as pool:
             for number, part in enumerate(parts, start=1):
-                if len(sending) == at_once:
+                if len(sending) == PARTS_AT_ONCE:
                     sent.append(sending.popleft().result())
                 sending.append(pool.submit(self._send_part, key, upload, number, part))
             return sent + [each.result() for each in sending]

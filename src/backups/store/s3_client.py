@@ -92,9 +92,9 @@ class _Connections(URLLib3Session):
             )
             if route.certificates:
                 self._context.load_verify_locations(cadata=route.certificates)
-        if route.proxy and route.proxy.url.scheme != "http":
+        if route.proxy and route.proxy.scheme != "http":
             raise StoreError(f"juju-{route.url.scheme}-proxy: expected an http:// address")
-        proxies = {route.url.scheme: route.proxy.url_with_login} if route.proxy else {}
+        proxies = {route.url.scheme: route.proxy_with_login} if route.proxy else {}
         super().__init__(
             proxies=proxies, timeout=failures.SILENCE_S, max_pool_connections=_MOST_CONNECTIONS
         )

@@ -22,6 +22,7 @@ from core.values.access import is_ip_address
 from core.values.base import Hidden, Value
 
 DEFAULT_REGION = "us-east-1"
+PARTS_AT_ONCE = 3
 _BLANKS = f"{string.whitespace}\u00a0\u200b\ufeff"
 """Whitespace, including invisible characters from copy and paste."""
 _DEFAULT_PORTS = {"http": 80, "https": 443}
@@ -30,6 +31,7 @@ _HOST_STYLES = {"host", "virtual", "virtual-host", "virtual-hosted"}
 _AWS_REGION = r"[a-z]{2}(?:-[a-z]+)+-\d+"
 
 Info = Mapping[str, object]
+Proxies = Mapping[str, str]
 
 
 class Url(Value):
@@ -55,25 +57,16 @@ class Url(Value):
 _AWS = Url("https", "s3.amazonaws.com", 443)
 
 
-class Proxy(Value):
-    url: Url
-    login: Hidden[str]
-    """``USER:PASSWORD`` as in a URL; empty without authentication."""
-
-    @property
-    def url_with_login(self) -> str:
-        login = f"{self.login}@" if self.login else ""
-        return f"{self.url.scheme}://{login}{self.url.netloc}"
-
-
 class Route(Value):
     """The URL, CAs and proxy for reaching a store."""
 
     url: Url
     certificates: str
     """PEM certificates to trust in addition to the system CAs."""
-    proxy: Proxy | None
-    has_bucket_in_host: bool = False
+    proxy: Url | None
+    proxy_with_login: Hidden[str]
+    """The proxy's URL with any ``USER:PASSWORD@``; empty without a proxy."""
+    has_bucket_in_host: bool
 
     @property
     def address(self) -> str:
@@ -82,7 +75,7 @@ class Route(Value):
         if self.has_bucket_in_host:
             address += " (s3-uri-style=host)"
         if self.proxy:
-            address += f" by the proxy {self.proxy.url.netloc}"
+            address += f" by the proxy {self.proxy.netloc}"
         return address
 
 
@@ -115,16 +108,14 @@ class GcsSettings(Value):
     """The key file of a service account."""
 
 
-def parse(
-    kind: str, info: Info, proxies: Mapping[str, str]
-) -> S3Settings | AzureSettings | GcsSettings:
+def parse(kind: str, info: Info, proxies: Proxies) -> S3Settings | AzureSettings | GcsSettings:
     return {"s3": _s3, "azure": _azure, "gcs": _gcs}[kind](info, proxies)
 
 
 # S3, Azure and GCS
 
 
-def _s3(info: Info, proxies: Mapping[str, str]) -> S3Settings:
+def _s3(info: Info, proxies: Proxies) -> S3Settings:
     bucket, region = _bucket(info, "bucket"), _text(info, "region")
     if not re.fullmatch(r"[\w.:-]*", region, re.ASCII):
         raise StoreError(f"region: expected a name such as {DEFAULT_REGION}")
@@ -146,9 +137,8 @@ def _s3(info: Info, proxies: Mapping[str, str]) -> S3Settings:
     access_key = _required(info, "access-key")
     if not re.fullmatch("[!-~]+", access_key):
         raise StoreError("access-key: it has a space, a line break or a character outside ASCII")
-    url = Url(url.scheme, host, url.port, path)
     return S3Settings(
-        route=Route(url, _certificates(info), _proxy(url, proxies), has_bucket_in_host),
+        route=_route(Url(url.scheme, host, url.port, path), info, proxies, has_bucket_in_host),
         endpoint=endpoint,
         bucket=bucket,
         path=_path(info),
@@ -169,7 +159,7 @@ def _aws_host_and_region(host: str, bucket: str, region: str) -> tuple[str, str]
     return host, region or (in_host[1] if in_host else "")
 
 
-def _azure(info: Info, proxies: Mapping[str, str]) -> AzureSettings:
+def _azure(info: Info, proxies: Proxies) -> AzureSettings:
     container = _bucket(info, "container").lower()
     account = _required(info, "storage-account").lower()
     if not re.fullmatch("[a-z0-9]+", account):
@@ -187,12 +177,11 @@ def _azure(info: Info, proxies: Mapping[str, str]) -> AzureSettings:
     url = _url("endpoint", endpoint)
     host = url.host.replace(".dfs.", ".blob.")
     path = re.sub(f"/{re.escape(container)}$", "", url.path, flags=re.IGNORECASE)
-    url = Url(url.scheme, host, url.port, path)
-    route = Route(url, _certificates(info), _proxy(url, proxies))
+    route = _route(Url(url.scheme, host, url.port, path), info, proxies)
     return AzureSettings(route, _path(info), container, account, secret_key)
 
 
-def _gcs(info: Info, proxies: Mapping[str, str]) -> GcsSettings:
+def _gcs(info: Info, proxies: Proxies) -> GcsSettings:
     try:
         key_file = json.loads(_required(info, "secret-key"))
     except ValueError:
@@ -201,8 +190,7 @@ def _gcs(info: Info, proxies: Mapping[str, str]) -> GcsSettings:
         raise StoreError("secret-key: expected the JSON key file of a service account")
     url = _url("secret-key", str(key_file.get("gcs_base_url", "storage.googleapis.com")))
     bucket = _bucket(info, "bucket").lower()
-    route = Route(url, _certificates(info), _proxy(url, proxies))
-    return GcsSettings(route, _path(info), bucket, json.dumps(key_file))
+    return GcsSettings(_route(url, info, proxies), _path(info), bucket, json.dumps(key_file))
 
 
 # Single values
@@ -290,13 +278,15 @@ def _certificates(info: Info) -> str:
     return "".join(certificates)
 
 
-def _proxy(url: Url, proxies: Mapping[str, str]) -> Proxy | None:
-    text = _text(proxies, url.scheme)
+def _route(url: Url, info: Info, proxies: Proxies, has_bucket_in_host: bool = False) -> Route:
+    certificates, text = _certificates(info), _text(proxies, url.scheme)
     exceptions = re.findall(r"[^,\s]+", _text(proxies, "no").lower())
     if not text or any(_bypasses_proxy(url, each) for each in exceptions):
-        return None
+        return Route(url, certificates, None, "", has_bucket_in_host)
+    proxy = _url(f"juju-{url.scheme}-proxy", text, default_scheme="http")
     login, _, _ = text.rpartition("://")[2].rpartition("@")
-    return Proxy(_url(f"juju-{url.scheme}-proxy", text, default_scheme="http"), login)
+    with_login = f"{proxy.scheme}://{login}@{proxy.netloc}" if login else proxy.origin
+    return Route(url, certificates, proxy, with_login, has_bucket_in_host)
 
 
 def _bypasses_proxy(url: Url, entry: str) -> bool:
