@@ -15,6 +15,10 @@ class ErrorKind(enum.Enum):
     OTHER = "anything else, which may pass"
 
 
+class MaterialError(Exception):
+    """There is no usable certificate or key. The message is empty if issuance is still pending."""
+
+
 class AdapterError(Exception):
     """A call to an external system failed. The next reconcile pass decides how to recover."""
 

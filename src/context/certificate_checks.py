@@ -17,6 +17,7 @@ from cryptography.utils import CryptographyDeprecationWarning
 import messages
 from core.parsers import pem
 from core.values.access import Material, digest
+from errors import MaterialError
 
 MAX_CA_KIB = 64
 """The size above which a CA file is treated as a general-purpose bundle of CAs.
@@ -29,10 +30,6 @@ _MIN_RSA_BITS = 2048
 """OpenSSL refuses shorter keys."""
 
 
-class MaterialError(Exception):
-    """There is no usable certificate. The message is empty if issuance is still pending."""
-
-
 class NoRootError(MaterialError):
     """A chain does not end in a trusted, self-signed CA."""
 
@@ -42,11 +39,7 @@ class NoRootError(MaterialError):
 
 
 def check(
-    cert: str,
-    key: str,
-    ca: str,
-    names: tuple[str, str, str],
-    covers_hostnames: bool,
+    cert: str, key: str, ca: str, names: tuple[str, str, str], covers_hostnames: bool
 ) -> Material:
     """Check that a certificate, its key and its CAs are valid and match.
 
@@ -100,13 +93,6 @@ def check_cas(text: str, name: str) -> None:
         _check_path(_path(trusted[0], trusted, []), trusted, name, name)
 
 
-def blocks(text: str, label: str, name: str) -> list[str]:
-    try:
-        return pem.blocks(text, label, name)
-    except pem.PemError as e:
-        raise MaterialError(str(e)) from e
-
-
 def is_bundle(text: str) -> bool:
     return len(text) > MAX_CA_KIB * 1024
 
@@ -144,7 +130,7 @@ def _server_name(certificate: x509.Certificate) -> str:
 
 def _certificates(text: str, name: str) -> list[x509.Certificate]:
     found: list[x509.Certificate] = []
-    for number, block in enumerate(blocks(text, pem.CERTIFICATE, name), 1):
+    for number, block in enumerate(pem.blocks(text, pem.CERTIFICATE, name), 1):
         try:
             with warnings.catch_warnings():
                 # Silence the warning about the serial number 0, which several public root CAs

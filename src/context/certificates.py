@@ -9,20 +9,13 @@ import ops
 
 import messages
 from constants import CERTIFICATES_RELATION, PEER_RELATION
-from context.certificate_checks import (
-    MaterialError,
-    NoRootError,
-    blocks,
-    check,
-    intermediates,
-    issuers,
-)
+from context.certificate_checks import NoRootError, check, intermediates, issuers
 from context.certificate_request import Answer, CertificateRequest
 from context.peers import translate_secret_errors
 from core.parsers import pem
 from core.values.access import Material, TlsRecord
 from core.values.base import Value, replace
-from errors import SecretError
+from errors import MaterialError, SecretError
 
 logger = logging.getLogger(__name__)
 
@@ -142,7 +135,7 @@ def _from_relation(model: ops.Model, answer: Answer) -> Material:
     except NoRootError as e:
         # The Vault charm omits the root certificate when Vault is an intermediate CA. Look for the
         # root in the ca-cert-file resource.
-        attached = "".join(blocks(_attached(model, _CA_FILE), pem.CERTIFICATE, _CA_FILE))
+        attached = "".join(pem.blocks(_attached(model, _CA_FILE), pem.CERTIFICATE, _CA_FILE))
         if not attached:
             raise MaterialError(messages.ATTACH_ROOT.format(missing=e.missing)) from e
     ca = issuers(chain, attached, _CA_FILE)
@@ -175,7 +168,7 @@ def _attached(model: ops.Model, name: str) -> str:
 def _blocks(text: str, name: str, label: str) -> str:
     if "-----BEGIN " not in text:
         raise MaterialError(messages.NOT_PEM.format(name=name))
-    return "".join(blocks(text, label, name))
+    return "".join(pem.blocks(text, label, name))
 
 
 # The unit's secret with the last usable certificate

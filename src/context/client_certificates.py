@@ -15,12 +15,12 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
 import messages
-from context.certificate_checks import MAX_CA_KIB, MaterialError, blocks, check_cas, is_bundle
+from context.certificate_checks import MAX_CA_KIB, check_cas, is_bundle
 from core.acl_policy.acl import Credentials
 from core.parsers import pem
 from core.values.access import InternalCertificate
 from core.values.base import replace
-from errors import SecretError
+from errors import MaterialError, SecretError
 
 OPTION = "tls-client-ca"
 KEY = "tls-ca"
@@ -78,7 +78,7 @@ def client_cas(content: Mapping[str, str]) -> str:
         raise SecretError(messages.CLIENT_CA_NO_KEY)
     name = f"{OPTION}: {KEY}"
     try:
-        found = blocks(content[KEY], pem.CERTIFICATE, name)
+        found = pem.blocks(content[KEY], pem.CERTIFICATE, name)
         if is_bundle("".join(found)):
             raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=MAX_CA_KIB))
         check_cas(content[KEY], name)

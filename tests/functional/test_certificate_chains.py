@@ -12,12 +12,12 @@ from unittest import mock
 import pytest
 
 from context import certificates
-from context.certificate_checks import MaterialError, check
+from context.certificate_checks import check
 from context.certificates import FILES
 from context.client_certificates import client_cas
 from core.parsers import source
 from core.values.access import TlsRecord
-from errors import SecretError
+from errors import MaterialError, SecretError
 from tests.functional.helpers import ca_files
 from tests.functional.helpers.ca_files import EXPIRED, OTHER, ROOT
 from trials.ca import CertificateAuthority

@@ -20,6 +20,7 @@ from backups.store.failures import StoreError
 from core.parsers import pem
 from core.values.access import is_ip_address
 from core.values.base import Hidden, Value
+from errors import MaterialError
 
 DEFAULT_REGION = "us-east-1"
 PARTS_AT_ONCE = 3
@@ -265,7 +266,7 @@ def _certificates(info: Info) -> str:
     text = "".join(_from_base64(each).decode(errors="replace") or each for each in texts)
     try:
         certificates = pem.blocks(text, pem.CERTIFICATE, f"{name}: it")
-    except pem.PemError as e:
+    except MaterialError as e:
         raise StoreError(str(e)) from None
     if text and not certificates:
         raise not_pem

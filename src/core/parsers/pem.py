@@ -6,13 +6,10 @@
 import re
 
 import messages
+from errors import MaterialError
 
 _BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----).)*)-----END \1-----", re.DOTALL)
 CERTIFICATE, KEY = "CERTIFICATE", "PRIVATE KEY"
-
-
-class PemError(ValueError):
-    """The text is not standard PEM. The message is shown as the status."""
 
 
 def blocks(text: str, label: str, name: str) -> list[str]:
@@ -27,9 +24,9 @@ def blocks(text: str, label: str, name: str) -> list[str]:
             continue
         if label == CERTIFICATE and kind != CERTIFICATE:
             # Go and most clients would skip it, and relabelling would drop its trust settings.
-            raise PemError(messages.PEM_LABEL.format(name=name, label=kind))
+            raise MaterialError(messages.PEM_LABEL.format(name=name, label=kind))
         if "\\" in content:
-            raise PemError(messages.PEM_ESCAPES.format(name=name))
+            raise MaterialError(messages.PEM_ESCAPES.format(name=name))
         lines = (f"-----BEGIN {kind}-----", *content.split(), f"-----END {kind}-----\n")
         found.append("\n".join(lines))
     return found

@@ -16,7 +16,7 @@ import messages
 from core.parsers import pem
 from core.parsers.options import plain
 from core.values.standby import Source
-from errors import SecretError
+from errors import MaterialError, SecretError
 
 MAX_KIB = 512
 MAX_LENGTH = 2048
@@ -197,7 +197,7 @@ def _pem(values: Mapping[str, str], key: str) -> str:
     name = f"replicate-from: {key}"
     try:
         text = "".join(pem.blocks(values[key], _PEM_LABELS[key], name))
-    except pem.PemError as e:
+    except MaterialError as e:
         raise SecretError(str(e)) from None
     if not text or re.search(r"\bENCRYPTED\b", text):
         message = messages.NOT_A_KEY if key == "tls-key" else messages.NOT_A_CERTIFICATE
