@@ -22,6 +22,7 @@ import constants as c
 import messages
 from core.acl_policy.commands import Server
 from core.values.backups import RestoreStatus
+from core.values.base import replace
 from core.values.failover_quorum import ForcedFailover, QuorumReport
 from core.values.maintenance import MaintenanceView
 from core.values.pod import Image
@@ -249,7 +250,8 @@ class PodAgent:
             raise RefusedError(e.cause) from e
 
     def show_quorum(self, primary: str) -> QuorumReport:
-        return agent_reports.quorum(primary, self._commands.ask("show-quorum", primary))
+        report = agent_reports.decode(self._commands.ask("show-quorum", primary), QuorumReport)
+        return replace(report, primary=primary)
 
     def force_failover(self, primary: str, host: str, is_confirmed: bool) -> ForcedFailover:
         """Report the writes that a failover to ``host`` may lose; fail over if confirmed.
@@ -294,9 +296,8 @@ class PodAgent:
 
     def show_refresh(self) -> MaintenanceView:
         """Query Kubernetes for the progress of a refresh."""
-        return agent_reports.maintenance(
-            self._commands.ask("show-refresh", limit_s=_KUBERNETES_LIMIT_S)
-        )
+        output = self._commands.ask("show-refresh", limit_s=_KUBERNETES_LIMIT_S)
+        return agent_reports.maintenance(output)
 
     def release_pod(self, ends_pause: bool) -> str:
         """Let Kubernetes replace the next pod in a refresh, and return that pod's name."""

@@ -17,7 +17,7 @@ from msgspec import Meta, Raw
 from core.values import access
 from core.values.backups import RestoreStatus
 from core.values.base import AgentReport, Name, Value, replace
-from core.values.failover_quorum import ForcedFailover, QuorumReport
+from core.values.failover_quorum import ForcedFailover
 from core.values.maintenance import MaintenanceView, Resize
 from core.values.pod import (
     AofDamage,
@@ -210,11 +210,6 @@ def standby_promotion(text: str) -> StandbyPromotion:
     """Decode the output of ``pod-agent promote`` (Go type ``standby.Promotion``)."""
     found = decode(_last_line(text), StandbyPromotion)
     return replace(found, skipped=_printable(found.skipped))
-
-
-def quorum(primary: str, text: str) -> QuorumReport:
-    """Decode the output of ``pod-agent show-quorum`` (Go type ``quorum.Report``)."""
-    return replace(decode(text, QuorumReport), primary=primary)
 
 
 class _ReadySentinel(AgentReport):

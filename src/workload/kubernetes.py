@@ -5,7 +5,6 @@
 
 import itertools
 import os
-import threading
 import time
 from collections.abc import Callable, Mapping
 from concurrent import futures
@@ -21,6 +20,7 @@ from lightkube.utils.quantity import parse_quantity
 import constants as c
 from core.values import kubernetes as k8s
 from errors import AdapterError
+from workload.parallel import in_background
 
 T = TypeVar("T")
 K = TypeVar("K", bound=k8s.Object)
@@ -97,15 +97,7 @@ class Kubernetes:
     ) -> T:
         if self._silence:
             raise KubernetesError(self._silence)
-        answer: futures.Future[T] = futures.Future()
-
-        def run() -> None:
-            try:
-                answer.set_result(request(self._connect()))
-            except BaseException as e:
-                answer.set_exception(e)
-
-        threading.Thread(target=run, daemon=True).start()
+        answer = in_background(lambda: request(self._connect()))
         deadline_s = time.monotonic() + limit_s
         while futures.wait([answer], c.KUBERNETES_POLL_S).not_done:
             if time.monotonic() > deadline_s or self._is_interrupted():

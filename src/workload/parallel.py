@@ -3,6 +3,7 @@
 
 """Queries many nodes at once, within a time limit."""
 
+import functools
 import threading
 from collections.abc import Callable, Iterable
 from concurrent import futures
@@ -15,25 +16,29 @@ K = TypeVar("K")
 T = TypeVar("T")
 
 
-def query_all(
-    nodes: Iterable[K], ask: Callable[[K], T], budget_s: float = c.ANSWER_BUDGET_S
-) -> dict[K, T | RedisClientError]:
-    """Query all nodes in parallel, and return each one's result or error.
+def in_background(call: Callable[[], T]) -> futures.Future[T]:
+    """Run a call in a daemon thread, which can be abandoned. DNS lookups have no timeout."""
+    answer: futures.Future[T] = futures.Future()
 
-    DNS lookups have no timeout, so each query runs in a daemon thread that can be abandoned.
-    """
-    answers: dict[K, futures.Future[T | RedisClientError]] = {n: futures.Future() for n in nodes}
-
-    def run(node: K) -> None:
+    def run() -> None:
         try:
-            answers[node].set_result(ask(node))
-        except RedisClientError as e:
-            answers[node].set_result(e)
+            answer.set_result(call())
         except BaseException as e:
-            answers[node].set_exception(e)
+            answer.set_exception(e)
 
-    for node in answers:
-        threading.Thread(target=run, args=(node,), daemon=True).start()
-    futures.wait(answers.values(), budget_s)
-    late = {n: UnreachableError(f"{n} did not answer within {budget_s} s") for n in answers}
-    return {n: answer.result() if answer.done() else late[n] for n, answer in answers.items()}
+    threading.Thread(target=run, daemon=True).start()
+    return answer
+
+
+def query_all(nodes: Iterable[K], ask: Callable[[K], T]) -> dict[K, T | RedisClientError]:
+    """Query all nodes in parallel, and return each one's result or error."""
+    answers = {node: in_background(functools.partial(ask, node)) for node in dict.fromkeys(nodes)}
+    futures.wait(answers.values(), c.ANSWER_BUDGET_S)
+    return {node: _outcome(node, answer) for node, answer in answers.items()}
+
+
+def _outcome(node: object, answer: futures.Future[T]) -> T | RedisClientError:
+    if not answer.done():
+        return UnreachableError(f"{node} did not answer within {c.ANSWER_BUDGET_S} s")
+    error = answer.exception()
+    return error if isinstance(error, RedisClientError) else answer.result()

@@ -52,15 +52,9 @@ def fingerprint(state: ClusterState) -> str:
     config = replace(
         state.config, more_databases=0, is_recorded=False, accepted={}, recorded={}, problem=None
     )
-    parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
-    if state.setup.recorded:
-        parts = (*parts, state.setup.recorded, state.setup.guarantees)
-    if state.standby.epoch or state.standby.source:
-        parts = (*parts, state.standby.epoch, standby.agent_source(state))
-    if state.failover_quorum.activation or state.leaving:
-        parts = (*parts, _quorum_activation(state), sorted(state.leaving))
-    if sizing.is_cache_shrinking(state):
-        parts = (*parts, "shrinking")
+    topology = (state.master_name, state.host, state.planned, sorted(state.leaving))
+    settings = (config, state.setup.recorded, sizing.is_cache_shrinking(state), state.plain_port)
+    roles = (state.standby.epoch, standby.agent_source(state), _quorum_activation(state))
     passwords = [
         (entry.name, entry.digests, entry.rights)
         for kind in (c.REDIS, c.SENTINEL)
@@ -76,9 +70,7 @@ def fingerprint(state: ClusterState) -> str:
     )
     if _client_certificate(state):
         transport = (*transport, tls_rollout.node_bundle(state), _client_certificate(state))
-    if state.plain_port:
-        transport = (*transport, state.plain_port)
-    return _seal(state, repr((parts, passwords, transport)))
+    return _seal(state, repr((topology, settings, roles, passwords, transport)))
 
 
 def owner_mark(state: ClusterState) -> str:
@@ -165,9 +157,7 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
 
 
 def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
-    services: dict[str, ServiceDict] = {
-        c.SENTINEL: _service("Sentinel", "run-sentinel", image.user, image.group),
-    }
+    services = {c.SENTINEL: _service("Sentinel", "run-sentinel", image.user, image.group)}
     return _layer(state, c.SENTINEL, image, services)
 
 
@@ -181,18 +171,12 @@ def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
         **{f"juju_{key}": text for key, text in topology.items()},
     }
     # Pebble cannot remove a log target, so disable the existing targets with "-all" instead.
-    targets: dict[str, LogTargetDict] = {
-        name: {"override": "replace", "type": "loki", "location": url, "services": ["-all"]}
-        for name, url in state.containers[step.container].log_targets.items()
-    }
+    loki: LogTargetDict = {"override": "replace", "type": "loki"}
+    targets: dict[str, LogTargetDict] = {}
+    for name, url in state.containers[step.container].log_targets.items():
+        targets[name] = {**loki, "location": url, "services": ["-all"]}
     for name, url in step.targets:
-        targets[name] = {
-            "override": "replace",
-            "type": "loki",
-            "location": url,
-            "services": ["all"],
-            "labels": labels,
-        }
+        targets[name] = {**loki, "location": url, "services": ["all"], "labels": labels}
     return {"log-targets": targets}
 
 
@@ -230,13 +214,17 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
     """Return the pod agent's configuration. The Go type ``config.Cluster`` describes the keys."""
     bundle = tls_rollout.bundle(state)
     authorities = f"{c.TLS_DIR}/ca-{digest(bundle)}.pem" if bundle else ""
-    address = _exporter_address(state)
+    address = _local_url(state, c.REDIS_PORT, _served(state).mode is Mode.TLS)
+    # Allow both schemes for Sentinel, because it turns TLS on or off later than Redis.
+    sentinels = [_local_url(state, c.SENTINEL_PORT, has_tls=False)]
+    if state.tls.material:
+        sentinels.append(_local_url(state, c.SENTINEL_PORT, has_tls=True))
     exporter = {
         "listen": f":{c.EXPORTER_PORT}",
         "address": address,
         "user": c.EXPORTER_USER,
         "password": _credentials(state)[c.EXPORTER_USER],
-        "sentinels": _sentinel_addresses(state),
+        "sentinels": sentinels,
         "certificate": _files_of(_served(state)) | {"caFile": authorities},
         # Skip hostname verification on loopback, where traffic never leaves the pod. A certificate
         # supplied by the operator may not include this host's name.
@@ -318,25 +306,10 @@ def _served(state: ClusterState) -> ServedCertificate:
     return tls_rollout.redis_tls(state) or PLAIN
 
 
-def _exporter_address(state: ClusterState) -> str:
-    if _served(state).mode is Mode.PLAIN:
-        return f"redis://127.0.0.1:{c.REDIS_PORT}"
-    material = state.tls.material
-    host = state.host if material and material.covers_hostnames else "127.0.0.1"
-    return f"rediss://{host}:{c.REDIS_PORT}"
-
-
-def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
-    """Return the URLs of the local Sentinel that the exporter may scrape.
-
-    Both redis:// and rediss:// are allowed, because Sentinel turns TLS on or off later than Redis.
-    """
-    found = [f"redis://127.0.0.1:{c.SENTINEL_PORT}"]
-    material = state.tls.material
-    if material is not None:
-        host = state.host if material.covers_hostnames else "127.0.0.1"
-        found.append(f"rediss://{host}:{c.SENTINEL_PORT}")
-    return tuple(found)
+def _local_url(state: ClusterState, port: int, has_tls: bool) -> str:
+    """Return the exporter's address for a local server; by name, if the certificate has it."""
+    is_named = has_tls and state.tls.material and state.tls.material.covers_hostnames
+    return f"{'rediss' if has_tls else 'redis'}://{state.host if is_named else '127.0.0.1'}:{port}"
 
 
 def _client_certificate(state: ClusterState) -> str:

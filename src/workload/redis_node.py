@@ -69,10 +69,7 @@ def _databases(info: Mapping[str, Any]) -> list[Mapping[str, int]]:
 
 def _progress(info: Mapping[str, Any]) -> Progress:
     # The size of a full sync is unknown until it has ended, and Redis then reports 0 or 1 byte.
-    size, loaded = (
-        int(info.get("loading_total_bytes", 0)),
-        int(info.get("loading_loaded_bytes", 0)),
-    )
+    size, loaded = (int(info.get(f"loading_{n}_bytes", 0)) for n in ("total", "loaded"))
     keys, saved = (int(info.get(f"current_save_keys_{n}", 0)) for n in ("total", "processed"))
     is_syncing = info.get("master_sync_in_progress")
     return Progress(
