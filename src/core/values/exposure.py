@@ -8,6 +8,7 @@ import re
 from collections.abc import Mapping
 
 from constants import QUOTES
+from core.values.access import digest
 from core.values.base import Record, Value
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
@@ -124,17 +125,10 @@ class ExposureRecord(Record):
     def may_be_open(self) -> bool:
         return bool(self.type) or self.is_closing
 
-
-class ExternalServices(Value):
-    """The external Services that the leader maintains."""
-
-    id: str
-    """A digest of this specification. A report repeats it, so an outdated one can be ignored."""
-    type: str
-    """The Service type; empty to delete the Services."""
-    primary_annotations: Mapping[str, str]
-    replicas_annotations: Mapping[str, str]
-    is_primary_only: bool
+    @property
+    def id(self) -> str:
+        """A digest of the wanted Services. A report repeats it, so an outdated one is ignored."""
+        return digest(json.dumps([self.type, self.annotations, self.is_primary_only]))
 
 
 class ExternalReport(Value):

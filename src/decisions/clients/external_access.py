@@ -16,12 +16,11 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-from core.acl_policy.acl import digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values import exposure
 from core.values.base import replace
-from core.values.exposure import ExposureRecord, ExternalReport, ExternalServices
+from core.values.exposure import ExposureRecord, ExternalReport
 from decisions.clients import exposure_gate, redis_clients
 from decisions.security import tls_rollout
 
@@ -30,17 +29,10 @@ FORMER_NAMES = 16
 these addresses then needs no new certificate."""
 
 
-def services(state: ClusterState) -> ExternalServices | None:
+def services(state: ClusterState) -> ExposureRecord | None:
     """Return the Services for this unit to manage, or None if it manages none."""
-    record = state.exposure.record
-    if not state.is_leader or state.is_leaving:
-        return None
-    if not (record.may_be_open and state.exposure.is_committed):
-        return None
-    primary = record.annotations.get(exposure.PRIMARY, {})
-    replicas = record.annotations.get(exposure.REPLICAS, {})
-    wanted = ExternalServices("", record.type, primary, replicas, record.is_primary_only)
-    return replace(wanted, id=digest(repr(wanted))[:16])
+    view, is_in_charge = state.exposure, state.is_leader and not state.is_leaving
+    return view.record if is_in_charge and view.record.may_be_open and view.is_committed else None
 
 
 def _if_current(state: ClusterState, report: ExternalReport | None) -> ExternalReport | None:
@@ -90,14 +82,12 @@ def _as_configured(state: ClusterState) -> ExposureRecord:
     """Return the stored ``ExposureRecord``, updated to match the current options."""
     config, record = state.config, state.exposure.record
     chosen = exposure.configured_type(config.accepted)
-    annotations = (
-        exposure.configured_annotations(config.accepted) if chosen == "LoadBalancer" else {}
-    )
+    annotations = exposure.configured_annotations(config.accepted)
     return replace(
         record,
         type=chosen,
         is_closing=False,
-        annotations=annotations,
+        annotations=annotations if chosen == "LoadBalancer" else {},
         is_primary_only=not config.expose_replicas,
         replicas=record.replicas if config.expose_replicas else (),
     )

@@ -13,7 +13,7 @@ import messages
 from core.state import ClusterState
 from core.values import kubernetes as k8s
 from core.values.base import replace
-from core.values.exposure import ExternalReport, ExternalServices
+from core.values.exposure import PRIMARY, REPLICAS, ExposureRecord, ExternalReport
 from core.values.kubernetes import Change, Failure, Fields, Objects, Pod, Service
 from decisions.clients import external_access
 from decisions.kubernetes import owner
@@ -109,7 +109,7 @@ def _exposing(state: ClusterState, objects: Objects, role: str, kind: str) -> Se
     return min(found, key=lambda each: (each != own, each.type != kind), default=None)
 
 
-def _roles(wanted: ExternalServices) -> tuple[str, ...]:
+def _roles(wanted: ExposureRecord) -> tuple[str, ...]:
     return (_PRIMARY, _REPLICA)[: 1 if wanted.is_primary_only else 2] if wanted.type else ()
 
 
@@ -135,9 +135,9 @@ def _external_steps(state: ClusterState, objects: Objects) -> Iterator[Change]:
             yield k8s.Patch(Service, name, _replacing(own, fields))
 
 
-def _fields(state: ClusterState, wanted: ExternalServices, role: str) -> Fields:
+def _fields(state: ClusterState, wanted: ExposureRecord, role: str) -> Fields:
     """Omit ``nodePort``: Kubernetes keeps the assigned one while the port's name is the same."""
-    chosen = wanted.primary_annotations if role == _PRIMARY else wanted.replicas_annotations
+    chosen = wanted.annotations.get(PRIMARY if role == _PRIMARY else REPLICAS, {})
     spec = {
         "type": wanted.type,
         "selector": _selector(state, role),

@@ -14,7 +14,7 @@ import constants as c
 from context import certificates
 from core.acl_policy import commands, passwords
 from core.state import ClusterState
-from core.values.exposure import ExternalReport, ExternalServices
+from core.values.exposure import ExposureRecord, ExternalReport
 from core.values.kubernetes import Failure, Objects, Service
 from decisions.clients import external_access
 from loop import kubernetes
@@ -38,12 +38,13 @@ INVALID = {
 
 
 @pytest.fixture
-def specs(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[ExternalServices]:
+def specs(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[ExposureRecord]:
     """Record each distinct spec of the Services that the leader tries to apply, in vain."""
-    found: list[ExternalServices] = []
+    found: list[ExposureRecord] = []
 
     def converge(_: object, state: ClusterState) -> Objects:
-        if (wanted := external_access.services(state)) and [wanted] != found[-1:]:
+        wanted = external_access.services(state)
+        if wanted and not (found and found[-1].id == wanted.id):
             found.append(wanted)
         return Objects(unread={Service: Failure(0, "timeout")})
 
@@ -60,16 +61,16 @@ def configure(juju: Juju, options: dict) -> testing.State:
     return juju.update_status(0)
 
 
-def services(wanted: ExternalServices) -> tuple:
-    replicas = None if wanted.is_primary_only else wanted.replicas_annotations
-    return wanted.type, wanted.primary_annotations, replicas
+def services(wanted: ExposureRecord) -> tuple:
+    replicas = None if wanted.is_primary_only else wanted.annotations.get("replicas", {})
+    return wanted.type, wanted.annotations.get("primary", {}), replicas
 
 
 def record(juju: Juju) -> dict:
     return json.loads(juju.app_data.get(c.EXPOSURE_KEY, "{}"))
 
 
-def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[ExternalServices]):
+def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[ExposureRecord]):
     for name, value in INVALID.items():
         juju.config = {**EXPOSED, name: value}
         status = juju.update_status(0).app_status
@@ -80,7 +81,7 @@ def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[Extern
 
 
 @pytest.mark.extended
-def test_invalid_option_prevents_service_change(juju: Juju, specs: list[ExternalServices]):
+def test_invalid_option_prevents_service_change(juju: Juju, specs: list[ExposureRecord]):
     configure(juju, {**EXPOSED, "expose-replicas": False})
     for name, value in INVALID.items():
         juju.config = {"expose-external": "loadbalancer", name: value}
@@ -90,7 +91,7 @@ def test_invalid_option_prevents_service_change(juju: Juju, specs: list[External
     assert services(specs[-1]) == ("LoadBalancer", {}, {})
 
 
-def test_missing_certificate_prevents_service_creation(juju: Juju, specs: list[ExternalServices]):
+def test_missing_certificate_prevents_service_creation(juju: Juju, specs: list[ExposureRecord]):
     assert configure(juju, {**EXPOSED, "enable-tls": True}).app_status.name == "blocked"
     assert specs == [] and record(juju) == {}
 
@@ -109,7 +110,7 @@ def test_services_wait_until_all_units_have_new_users(juju: Juju, monkeypatch: p
 
 
 def test_invalid_option_does_not_delay_disabling_external_access(
-    juju: Juju, specs: list[ExternalServices]
+    juju: Juju, specs: list[ExposureRecord]
 ):
     configure(juju, EXPOSED)
     configure(juju, {**EXPOSED, SHARED: "?!", "expose-replicas": False})
@@ -119,7 +120,7 @@ def test_invalid_option_does_not_delay_disabling_external_access(
 
 
 def test_resetting_options_does_not_make_load_balancer_public(
-    juju: Juju, specs: list[ExternalServices]
+    juju: Juju, specs: list[ExposureRecord]
 ):
     configure(juju, EXPOSED)
     configure(juju, {})
@@ -129,9 +130,7 @@ def test_resetting_options_does_not_make_load_balancer_public(
     ]
 
 
-def test_load_balancer_merges_shared_and_own_annotations(
-    juju: Juju, specs: list[ExternalServices]
-):
+def test_load_balancer_merges_shared_and_own_annotations(juju: Juju, specs: list[ExposureRecord]):
     options = {
         "expose-external": "loadbalancer",
         SHARED: "a.io/internal=true,name=both",
@@ -162,7 +161,7 @@ def store_as_released(juju: Juju) -> dict:
     ids=["valid", "invalid annotations", "invalid type"],
 )
 def test_refresh_keeps_existing_load_balancers(
-    juju: Juju, specs: list[ExternalServices], options: dict
+    juju: Juju, specs: list[ExposureRecord], options: dict
 ):
     stored = store_as_released(juju)
     configure(juju, options)
@@ -172,7 +171,7 @@ def test_refresh_keeps_existing_load_balancers(
 
 @pytest.mark.parametrize("option", ["false", "off?"])
 def test_units_keep_tls_while_exposed_services_need_it(
-    juju: Juju, specs: list[ExternalServices], option: str, monkeypatch: pytest.MonkeyPatch
+    juju: Juju, specs: list[ExposureRecord], option: str, monkeypatch: pytest.MonkeyPatch
 ):
     configure(juju, EXPOSED)
     assert not wants_tls(juju, 1)

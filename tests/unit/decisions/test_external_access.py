@@ -82,7 +82,8 @@ def test_annotations_apply_only_to_load_balancers(kind: str, expected: dict[str,
     accepted = {**state.config.accepted, "loadbalancer-extra-annotations": '{"a.b/c_d": "1"}'}
     state = replace(state, config=replace(state.config, accepted=accepted))
     wanted = external_access.services(exposed(kind.lower(), recorded(state)))
-    assert wanted and wanted.primary_annotations == wanted.replicas_annotations == expected
+    assert wanted
+    assert [wanted.annotations.get(each, {}) for each in ("primary", "replicas")] == [expected] * 2
 
 
 def with_tls(state: ClusterState, *plain: str) -> ClusterState:
