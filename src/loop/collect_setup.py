@@ -9,7 +9,6 @@ import constants as c
 from context.hook import Hook
 from core.state import ClusterState
 from core.values.base import replace
-from core.values.guarantees import Guarantees
 from core.values.pod import Image
 from core.values.server_setup import NEW, Setup, SetupView, module_name
 from decisions.settings import server_setup
@@ -28,11 +27,10 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     # Imported lazily: most applications set neither option.
     from core.parsers import redis_conf
 
-    guarantees = Guarantees(persistence)
     recorded = recorded and redis_conf.without_reserved_settings(recorded)
-    view = replace(view, recorded=recorded, guarantees=guarantees)
+    view = replace(view, recorded=recorded, persistence=persistence)
     try:
-        request = redis_conf.request(modules, conf, guarantees, hook.options.accepted)
+        request = redis_conf.request(modules, conf, persistence, hook.options.accepted)
         return replace(view, request=request)
     except redis_conf.OptionError as e:
         return replace(view, request=None, problem=str(e))

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from core.parsers import redis_conf
-from core.values.guarantees import UNKNOWN_VERSION, Guarantees, sends_before_aof_write
+from core.values.guarantees import UNKNOWN_VERSION, sends_before_aof_write, violated
 from redis_client import ask, flat
 from tests.functional.helpers.images import ALL_IMAGES, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
@@ -30,15 +30,15 @@ REVIEWED = re.compile(
 )
 
 
-STRICTEST = Guarantees("durable")
+STRICTEST = "durable"
 
 
-def is_accepted(line: str, version: str = UNKNOWN_VERSION, guarantees=STRICTEST) -> bool:
+def is_accepted(line: str, version: str = UNKNOWN_VERSION, persistence=STRICTEST) -> bool:
     try:
-        lines = redis_conf.request("", line, guarantees).lines
+        lines = redis_conf.request("", line, persistence).lines
     except redis_conf.OptionError:
         return False
-    return bool(lines) and not any(guarantees.violated(*each, version) for each in lines)
+    return bool(lines) and not any(violated(persistence, *each, version) for each in lines)
 
 
 @pytest.mark.parametrize("image", ALL_IMAGES)

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from core.parsers import options, redis_conf
-from core.values.guarantees import Guarantees
+from core.values.guarantees import violated
 from lab import values
 from lab.model.checks import checked_config, checked_params
 from lab.packing import read_meta
@@ -48,9 +48,9 @@ def test_documented_options_are_valid(tmp_path: Path, monkeypatch: pytest.Monkey
         accepted, problem = options.accept(DEFAULTS | checked_config(META, given), DEFAULTS)
         assert problem is None
         # An example must not suggest a setting that can lose writes.
-        strictest = Guarantees("durable")
+        strictest = "durable"
         lines = redis_conf.request(accepted["modules"], accepted["redis-conf"], strictest).lines
-        assert not any(strictest.violated(*each) for each in lines)
+        assert not any(violated(strictest, *each) for each in lines)
 
 
 def test_documented_action_parameters_are_valid():

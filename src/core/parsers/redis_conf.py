@@ -10,7 +10,7 @@ import constants as c
 import messages
 from core.parsers.options import OPTIONS, PERSISTENCE, option_for, plain
 from core.values.base import replace
-from core.values.guarantees import Guarantees, canonical_name
+from core.values.guarantees import canonical_name, violated
 from core.values.server_setup import ALL, NONE, Setup, SetupRequest, module_name
 
 MAX_BYTES = 256 * 1024
@@ -71,7 +71,6 @@ OWN_VALUES = {
 """The values of the reserved settings that are the same in every deployment. With TLS, the port is
 the ``tls-port``."""
 _SECRET = re.compile("passw|secret")
-_DEFAULT_GUARANTEES = Guarantees()
 
 _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+))(?:\s+|$)""")
 _NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
@@ -89,17 +88,14 @@ class OptionError(ValueError):
 
 
 def request(
-    modules: str,
-    conf: str,
-    guarantees: Guarantees = _DEFAULT_GUARANTEES,
-    accepted: Mapping[str, str] | None = None,
+    modules: str, conf: str, persistence: str = "fast", accepted: Mapping[str, str] | None = None
 ) -> SetupRequest:
     """Parse both options. Raises OptionError, but not for what is unsafe on some servers only.
 
     ``accepted`` has the values of all options. A line that repeats what they or the charm set is
     left out of the result, so that each setting keeps one owner.
     """
-    return SetupRequest(_modules(modules), _lines(conf, guarantees, accepted or {}))
+    return SetupRequest(_modules(modules), _lines(conf, persistence, accepted or {}))
 
 
 def without_reserved_settings(setup: Setup) -> Setup:
@@ -119,7 +115,7 @@ def _modules(text: str) -> str:
 
 
 def _lines(
-    text: str, guarantees: Guarantees, accepted: Mapping[str, str]
+    text: str, persistence: str, accepted: Mapping[str, str]
 ) -> tuple[tuple[str, str], ...]:
     if len(text.encode(errors="replace")) > MAX_BYTES:
         raise OptionError("redis-conf", f"it has more than {MAX_BYTES // 1024} KiB")
@@ -142,7 +138,7 @@ def _lines(
     if reasons := [
         *faults[:_MAX_FAULTS],
         *_reserved_setting_errors(settings),
-        *_unsafe_setting_errors(settings, guarantees),
+        *_unsafe_setting_errors(settings, persistence),
     ]:
         raise OptionError("redis-conf", *reasons)
     return tuple(settings.items())
@@ -219,10 +215,10 @@ def _reserved_setting_errors(names: Iterable[str]) -> list[str]:
     return found
 
 
-def _unsafe_setting_errors(settings: Mapping[str, str], guarantees: Guarantees) -> list[str]:
+def _unsafe_setting_errors(settings: Mapping[str, str], persistence: str) -> list[str]:
     """Return an error for each setting that would break a durability guarantee on every server."""
     return [
         f"remove {name}, since {guarded.harm}"
         for name, value in settings.items()
-        if (guarded := guarantees.violated(name, value)) and not guarded.safe_versions
+        if (guarded := violated(persistence, name, value)) and not guarded.safe_versions
     ]

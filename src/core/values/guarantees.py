@@ -66,17 +66,14 @@ def sends_before_aof_write(io_threads: str, version: str) -> bool:
     return io_threads != guarded.default and not re.fullmatch(guarded.safe_versions, version)
 
 
-class Guarantees(Value):
-    """The options that determine the durability of writes."""
-
-    persistence: str = "fast"
-
-    def violated(self, name: str, value: str, version: str = UNKNOWN_VERSION) -> Guarded | None:
-        """Return the rule that forbids a setting's value on a server of this version, if any."""
-        guarded = _GUARDED.get(canonical_name(name))
-        if guarded is None or value.lower() in (guarded.default, *guarded.harmless):
-            return None
-        safe = (guarded.safe_versions, guarded.durable_versions)
-        if version and any(re.fullmatch(each, version) for each in safe):
-            return None
-        return guarded if self.persistence in guarded.persistence else None
+def violated(
+    persistence: str, name: str, value: str, version: str = UNKNOWN_VERSION
+) -> Guarded | None:
+    """Return the rule that forbids a setting's value on a server of this version, if any."""
+    guarded = _GUARDED.get(canonical_name(name))
+    if guarded is None or value.lower() in (guarded.default, *guarded.harmless):
+        return None
+    safe = (guarded.safe_versions, guarded.durable_versions)
+    if version and any(re.fullmatch(each, version) for each in safe):
+        return None
+    return guarded if persistence in guarded.persistence else None

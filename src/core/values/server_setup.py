@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterable
 
 from core.values.base import Record, Value, replace
-from core.values.guarantees import Guarantees
+from core.values.guarantees import violated
 from core.values.nodes import RedisView
 
 ALL, NONE = "all", "none"
@@ -104,7 +104,7 @@ class SetupView(Value):
     is_marked_new: bool = False
     is_check_due: bool = False
     """``modules`` or ``redis-conf`` needs validation, and the container is ready for the check."""
-    guarantees: Guarantees = Guarantees()
+    persistence: str = "fast"
 
     @property
     def in_use(self) -> Setup:
@@ -118,7 +118,7 @@ class SetupView(Value):
         """
 
         def safe(setting: Setting) -> Setting:
-            guarded = self.guarantees.violated(setting.name, setting.value, version)
+            guarded = violated(self.persistence, setting.name, setting.value, version)
             return replace(setting, value=guarded.default) if guarded else setting
 
         return tuple(map(safe, self.in_use.settings))
@@ -126,7 +126,7 @@ class SetupView(Value):
     @property
     def depends_on_version(self) -> bool:
         """Whether a recorded setting is safe on some servers only."""
-        found = (self.guarantees.violated(each.name, each.value) for each in self.in_use.settings)
+        found = (violated(self.persistence, s.name, s.value) for s in self.in_use.settings)
         return any(guarded and guarded.safe_versions for guarded in found)
 
     @property

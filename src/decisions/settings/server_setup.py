@@ -14,6 +14,7 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values.base import Hidden, replace
+from core.values.guarantees import violated
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
 from decisions.health import is_primary, primary_of
 from decisions.settings import pending_restart, redis_config
@@ -76,10 +77,10 @@ def chosen_modules(
 
 def server_refusal(state: ClusterState, version: str) -> str | None:
     """Return a status if ``redis-conf`` has a setting that is unsafe on this server version."""
-    request, guarantees = state.setup.request, state.setup.guarantees
+    request, persistence = state.setup.request, state.setup.persistence
     for name, value in request.lines if request else ():
-        if guarded := guarantees.violated(name, value, version):
-            server, option = versions.server(version), f"persistence={guarantees.persistence}"
+        if guarded := violated(persistence, name, value, version):
+            server, option = versions.server(version), f"persistence={persistence}"
             reason = f"remove {name}, since on {server} {guarded.harm} despite {option}"
             return messages.NOT_APPLIED.format(option="redis-conf", reasons=reason)
     return None

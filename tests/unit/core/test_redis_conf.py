@@ -11,7 +11,6 @@ from msgspec.structs import replace
 import constants as c
 from core.parsers import options, redis_conf
 from core.values.access import ServedCertificate, tls_settings
-from core.values.guarantees import Guarantees
 from core.values.server_setup import Setting, Setup, SetupRequest, SetupView, module_name
 from decisions.settings import redis_config
 from tests.unit.support.juju import DECLARED
@@ -93,19 +92,18 @@ def test_invalid_conf_is_rejected_with_reason(text: str, words: str):
 def test_unsafe_setting_is_rejected_and_reset_to_default(
     line: str, default: str, refused_with: str, persistence: str
 ):
-    guarantees = Guarantees(persistence)
     name, value = line.split()
-    assert redis_conf.request("", f"{line}\n{name} {default.upper()}", guarantees).lines
+    assert redis_conf.request("", f"{line}\n{name} {default.upper()}", persistence).lines
     recorded = Setup(settings=(Setting("hz", "20"), Setting(name, value)))
-    view = SetupView(recorded=recorded, guarantees=guarantees)
+    view = SetupView(recorded=recorded, persistence=persistence)
     used = [each.value for each in view.settings_for("7.2.16")]
     assert not view.depends_on_version
     if persistence in refused_with:
         with pytest.raises(redis_conf.OptionError, match=f"remove {name}, since"):
-            redis_conf.request("", line.upper(), guarantees)
+            redis_conf.request("", line.upper(), persistence)
         assert used == ["20", default]
     else:
-        assert redis_conf.request("", line, guarantees).lines == ((name, value),)
+        assert redis_conf.request("", line, persistence).lines == ((name, value),)
         assert used == ["20", value]
 
 

@@ -16,7 +16,7 @@ from core.parsers import redis_conf
 from core.state import ClusterState
 from core.steps import RestartRedis, WriteFiles
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
-from core.values.guarantees import UNKNOWN_VERSION, Guarantees
+from core.values.guarantees import UNKNOWN_VERSION
 from core.values.server_setup import Setting, Setup, SetupView
 from decisions.cluster import failover_quorum
 from decisions.settings import pending_restart, redis_config, restarts, server_setup
@@ -28,38 +28,38 @@ from workload import pod_files
 SAFE = ("7.0.15", "7.2.16", "7.4.1", "valkey 7.2.7")
 WAIT_FOR_FSYNC = ("8.0.2", "valkey 8.1.1", "valkey 9.1.2")
 UNSAFE = ("7.9.224", "8.8.0", "8.10.0", "17.2.0", "valkey 8.0.1", "valkey 9.2.0", "other 7.2.0")
-DURABLE = Guarantees("durable")
+DURABLE = "durable"
 OLD, NEW = "7.2.16", "8.8.0"
 
 
 def state(
-    guarantees: Guarantees, *servers: tuple[str, int], host: str = H0, is_live: bool = False
+    persistence: str, *servers: tuple[str, int], host: str = H0, is_live: bool = False
 ) -> ClusterState:
     """Return a state with ``io-threads 4``. ``servers`` has each unit's version and threads."""
-    request = redis_conf.request("", "io-threads 4", guarantees)
+    request = redis_conf.request("", "io-threads 4", persistence)
     recorded = Setup(request, settings=(Setting("io-threads", "4", is_live),))
     rest = at_rest(host=host, is_leader=host == H0)
     redis = {
         name: replace(view, version=version, settings={**view.settings, "io-threads": str(count)})
         for (name, view), (version, count) in zip(rest.redis.items(), servers, strict=False)
     }
-    return replace(rest, redis=redis, setup=SetupView(request, recorded, guarantees=guarantees))
+    return replace(rest, redis=redis, setup=SetupView(request, recorded, persistence=persistence))
 
 
 @pytest.mark.parametrize("version", [*SAFE, *WAIT_FOR_FSYNC, *UNSAFE, UNKNOWN_VERSION])
 @pytest.mark.parametrize(
-    ("guarantees", "is_strict"),
+    ("persistence", "is_strict"),
     [
         (DURABLE, True),
-        (Guarantees("fast"), False),
-        (Guarantees("none"), False),
+        ("fast", False),
+        ("none", False),
     ],
 )
 def test_threads_are_withheld_only_from_unsafe_server(
-    guarantees: Guarantees, is_strict: bool, version: str
+    persistence: str, is_strict: bool, version: str
 ):
     is_refused = is_strict and version not in SAFE + WAIT_FOR_FSYNC
-    found = state(guarantees)
+    found = state(persistence)
     files = {each.path: each.text for each in pod_files.redis_files(found, IMAGE, None, version)}
     lines = [line for line in files[c.REDIS_CONF].splitlines() if line.startswith("io-threads")]
     assert lines == ['io-threads "1"' if is_refused else 'io-threads "4"']
@@ -98,23 +98,21 @@ def test_each_server_is_judged_by_its_own_version(
 
 
 @pytest.mark.parametrize(
-    ("guarantees", "threads", "due"),
-    [(DURABLE, 4, "1"), (DURABLE, 1, None), (Guarantees(), 1, "4"), (Guarantees(), 4, None)],
+    ("persistence", "threads", "due"),
+    [(DURABLE, 4, "1"), (DURABLE, 1, None), ("fast", 1, "4"), ("fast", 4, None)],
 )
-def test_threads_follow_guarantee_at_run_time(
-    guarantees: Guarantees, threads: int, due: str | None
-):
-    found = state(guarantees, (NEW, threads), is_live=True)
+def test_threads_follow_guarantee_at_run_time(persistence: str, threads: int, due: str | None):
+    found = state(persistence, (NEW, threads), is_live=True)
     assert redis_config.due(found).get("io-threads") == due
 
 
 @pytest.mark.parametrize("version", [*SAFE, *WAIT_FOR_FSYNC, *UNSAFE])
 def test_election_keeps_threads_and_warns_of_unsafe_server(version: str):
     quorum = QuorumView(True, Activation(1, True), QuorumReport(H0, members=(H0, H1, H2)))
-    found = replace(state(Guarantees(), *[(version, 4)] * 3), failover_quorum=quorum)
+    found = replace(state("fast", *[(version, 4)] * 3), failover_quorum=quorum)
     assert not (server_setup.running_server_refusal(found) or pending_restart.hosts(found))
     assert failover_quorum.note(found) == (None if version in SAFE else messages.QUORUM_IO_THREADS)
-    single = replace(state(Guarantees(), *[(version, 1)] * 3), failover_quorum=quorum)
+    single = replace(state("fast", *[(version, 1)] * 3), failover_quorum=quorum)
     assert failover_quorum.note(single) is None
 
 
