@@ -6,7 +6,6 @@
 import contextlib
 import enum
 import functools
-import json
 import logging
 import pathlib
 import re
@@ -190,7 +189,7 @@ class Peers:
     def legacy_data(self) -> dict[str, LegacyData]:
         """Describe, by host, the Redis data left on the volume by charm revision 41 or older."""
         found = self.unit_data(c.LEGACY_DATA_KEY)
-        return {host: LegacyData(**json.loads(text)) for host, text in found.items()}
+        return {host: LegacyData.decode(text) for host, text in found.items()}
 
     def exposure(self) -> ExposureView:
         record = migrations.exposure(self.app_data)

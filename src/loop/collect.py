@@ -45,6 +45,10 @@ from workload.redis_node import LoadingError
 
 logger = logging.getLogger(__name__)
 T = TypeVar("T")
+_SETTINGS_READ = (
+    *("min-replicas-to-write", "replica-priority", "maxmemory", "port", c.MAX_LAG_SETTING),
+    *(c.STANDBY_EPOCH_SETTING, c.LOGIN_SETTING, c.ROUTINE_REWRITE_SETTING, c.LACKS_VOLUME_SETTING),
+)
 
 
 def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
@@ -268,22 +272,8 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
 def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     nearest = {state.host, state.recorded_primary or state.host}
     hosts = {*state.planned, *state.leaving} if query_all else nearest
-    guards = (
-        c.MAX_LAG_SETTING,
-        "min-replicas-to-write",
-        "replica-priority",
-        c.STANDBY_EPOCH_SETTING,
-    )
-    settings = {
-        *guards,
-        "maxmemory",
-        "port",
-        c.LOGIN_SETTING,
-        c.ROUTINE_REWRITE_SETTING,
-        *redis_config.wanted(state),
-        *pending_restart.SETTINGS_READ,
-    }
-    settings |= {c.LACKS_VOLUME_SETTING, *(each.name for each in state.setup.in_use.settings)}
+    settings = {*_SETTINGS_READ, *pending_restart.SETTINGS_READ, *redis_config.wanted(state)}
+    settings |= {each.name for each in state.setup.in_use.settings}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     is_running = state.pod.redis.running or state.pod.sentinel.running
     if not (is_running or state.is_leaving or foreign_data.is_foreign(state)):

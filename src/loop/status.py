@@ -177,11 +177,9 @@ def _no_redis(state: ClusterState) -> str | None:
 
 def _login_rejected(state: ClusterState) -> str | None:
     redis = state.own_redis
-    return (
-        None
-        if redis is None or is_serving(redis)
-        else password_rotation.login_rejected_status(state)
-    )
+    if redis is None or is_serving(redis):
+        return None
+    return password_rotation.login_rejected_status(state)
 
 
 def _failing_over(state: ClusterState) -> str | None:

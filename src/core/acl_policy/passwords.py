@@ -13,17 +13,7 @@ import messages
 from constants import REDIS
 from core import migrations
 from core.acl_policy import acl, acl_rules
-from core.acl_policy.acl import (
-    MAX_LENGTH,
-    MIN_CLIENT_LENGTH,
-    MIN_LENGTH,
-    PASSWORD_FORM,
-    TABLE,
-    AnonymousAccess,
-    CertificateSeeds,
-    Credentials,
-    User,
-)
+from core.acl_policy.acl import TABLE, AnonymousAccess, CertificateSeeds, Credentials, User
 from core.values.base import replace
 
 # Keys of the credentials secret.
@@ -147,12 +137,12 @@ def problem(chosen: Mapping[str, str]) -> str | None:
             return messages.CHOSEN_NO_USER.format(user=user, users=", ".join(acl.NAMES))
         if not password:
             return messages.CHOSEN_EMPTY.format(user=user)
-        least = MIN_CLIENT_LENGTH if user in acl.ADMINS.values() else MIN_LENGTH
+        least = acl.MIN_CLIENT_LENGTH if user in acl.ADMINS.values() else acl.MIN_LENGTH
         if len(password) < least:
             return messages.CHOSEN_SHORT.format(user=user, least=least)
-        if len(password) > MAX_LENGTH:
-            return messages.CHOSEN_LONG.format(user=user, most=MAX_LENGTH)
-        if not PASSWORD_FORM.fullmatch(password):
+        if len(password) > acl.MAX_LENGTH:
+            return messages.CHOSEN_LONG.format(user=user, most=acl.MAX_LENGTH)
+        if not acl.PASSWORD_FORM.fullmatch(password):
             return messages.CHOSEN_CHARACTERS.format(user=user)
     return None
 

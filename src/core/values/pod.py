@@ -9,7 +9,7 @@ from typing import Annotated
 
 from msgspec import Meta, field
 
-from core.values.base import Address, AgentReport, Name, Value
+from core.values.base import Address, AgentReport, Name, Record, Value
 
 _Server = Annotated[str, Meta(pattern=r"(?a)^(Redis|Valkey) [\w.]{1,20}\Z")]
 
@@ -128,7 +128,7 @@ class ContainerView(Value):
     """The URLs to which Pebble sends logs, by the name of the target."""
 
 
-class LegacyData(Value):
+class LegacyData(Record):
     """Describes the Redis data that the legacy charm (revision 41 or older) left on a volume."""
 
     time_s: float | None = None

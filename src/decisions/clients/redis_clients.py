@@ -55,9 +55,8 @@ def _may_connect(state: ClusterState, client: Client) -> bool:
     A client that will connect without a password must wait until anonymous access is enabled.
     """
     credentials = password_rotation.for_clients(state)
-    has_user = (
-        credentials and client.supports_credentials and credentials.relation_user(client.user)
-    )
+    user = credentials.relation_user(client.user) if credentials else None
+    has_user = user and client.supports_credentials
     is_open = state.credentials and state.credentials.is_open
     return bool(has_user or is_open or not may_be_open(state, client))
 
@@ -97,11 +96,8 @@ def client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
         return
     user = credentials.relation_user(client.user)
     has_secret = redis_interface.USER in client.app_data
-    if (
-        user
-        and client.supports_credentials
-        and not (has_secret and keeps_password(state, user, client.published_version))
-    ):
+    is_kept = user and has_secret and keeps_password(state, user, client.published_version)
+    if user and client.supports_credentials and not is_kept:
         yield ShareCredentials(client.id, user.name, user.version)
     if _may_connect(state, client):
         wanted = _application_data(state, client, endpoint)
@@ -114,11 +110,8 @@ def _application_data(
     # The previous charm may have set up this relation without ``SUPPORTS_SECRETS``. In that
     # case, add the field only after the client's credentials have been shared.
     published = client.app_data
-    is_served = (
-        redis_interface.LEADER_HOST in published
-        and redis_interface.SUPPORTS_SECRETS not in published
-    )
-    offers_credentials = not is_served or redis_interface.USER in published
+    is_new = redis_interface.LEADER_HOST not in published
+    offers = is_new or published.keys() & {redis_interface.SUPPORTS_SECRETS, redis_interface.USER}
     is_plain = plain_port.serves(state, client.app)
     authorities = "" if is_plain else tls_rollout.ca_bundle_of(state, primary_of(state))
     data = dict(endpoint)
@@ -127,9 +120,7 @@ def _application_data(
     return {
         redis_interface.LEADER_HOST: data.pop(redis_interface.HOST),
         **data,
-        redis_interface.SUPPORTS_SECRETS: redis_interface.PROTOCOL_VERSION
-        if offers_credentials
-        else "",
+        redis_interface.SUPPORTS_SECRETS: redis_interface.PROTOCOL_VERSION if offers else "",
         redis_interface.TLS: "true" if authorities else "false",
         redis_interface.CA: authorities,
         redis_interface.SENTINELS: sentinel_addresses(state) if has_sentinels else "",
@@ -156,9 +147,8 @@ def _has_anonymous_access(state: ClusterState, client: Client) -> bool:
     While any charm option is invalid, anonymous access can stay on but cannot be turned on.
     """
     was_open = state.clients.was_open or bool(state.credentials and state.credentials.is_open)
-    return _is_admissible(state, client) and (
-        was_open or not exposure_gate.has_invalid_option(state)
-    )
+    may_open = was_open or not exposure_gate.has_invalid_option(state)
+    return may_open and _is_admissible(state, client)
 
 
 def anonymous_apps(state: ClusterState) -> tuple[str, ...]:

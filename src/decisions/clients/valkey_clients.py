@@ -87,9 +87,8 @@ def _served_requests(client: ValkeyClient) -> Iterator[ClientRequest]:
 
 def _as_answered(answer: Answer) -> ClientRequest:
     values = answer.values
-    alias = next(
-        (key for key in valkey_interface.ALIASES if key in values), valkey_interface.RESOURCE
-    )
+    aliases = (key for key in valkey_interface.ALIASES if key in values)
+    alias = next(aliases, valkey_interface.RESOURCE)
     salt = values.get(valkey_interface.SALT, "")
     is_plain = values[valkey_interface.ENDPOINTS].endswith(f":{c.PLAIN_PORT}")
     is_external = valkey_interface.SENTINELS not in values and not is_plain
@@ -136,13 +135,6 @@ def replies(state: ClusterState) -> Iterator[Reply]:
             yield Reply(client.id, answers, tuple(secrets))
 
 
-def _version(state: ClusterState, user: User, published: Answer | None) -> int:
-    """Return the password version to publish in a response."""
-    if published and keeps_password(state, user, published.version):
-        return published.version
-    return user.version
-
-
 def _read_only(state: ClusterState, address: _Address, published: Answer | None) -> str:
     """Return the endpoint for reads. A published one stays until the Service is known."""
     if host := primary_service.replicas_host(state, address.port):
@@ -162,7 +154,9 @@ def _answer(
     primary = primary_of(state)
     assert primary
     authorities = tls_rollout.ca_bundle_of(state, primary)
-    version = _version(state, user, published)
+    version = user.version
+    if published and keeps_password(state, user, published.version):
+        version = published.version
     values = {
         valkey_interface.RESOURCE: request.resource,
         request.alias: request.resource,
@@ -203,10 +197,8 @@ def _outdated_secrets(client: ValkeyClient, answer: Answer) -> tuple[str, ...]:
     # The 12-factor charms read a new address only when a secret changes. That must not be the user
     # secret, whose revisions show whether the client has read its new password.
     key = valkey_interface.ENDPOINTS
-    is_same = (published.authorities, published.values[key]) == (
-        answer.authorities,
-        answer.values[key],
-    )
+    has_moved = published.values[key] != answer.values[key]
+    is_same = published.authorities == answer.authorities and not has_moved
     return () if is_same else (valkey_interface.TLS,)
 
 

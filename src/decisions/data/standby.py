@@ -284,10 +284,8 @@ def blocked_status(state: ClusterState) -> str | None:
     if refusal := state.standby.problem or (None if is_transient else why_refused(state)):
         is_only_fenced = is_read_only(state) and not follows(state)
         return messages.ALSO_READ_ONLY.format(problem=refusal) if is_only_fenced else refusal
-    lacks_consent = has_new_source(state) or (
-        order and not (order.is_ready or order.replaces_data)
-    )
-    if lacks_consent and report and has_data(primary):
+    lacks_consent = order and not (order.is_ready or order.replaces_data)
+    if (has_new_source(state) or lacks_consent) and report and has_data(primary):
         return messages.READ_ONLY_WITH_DATA if is_read_only(state) else messages.HAS_DATA
     if order and order.saves and not order.is_ready:
         return _backup_status(state, order)
@@ -310,11 +308,9 @@ def progress_status(state: ClusterState) -> str | None:
         return messages.SOURCE_COPIED.format(source=_source_name(state)) if is_copying else None
     if current_order(state):
         return messages.SOURCE_PREPARED.format(source=_source_name(state))
-    return (
-        messages.SOURCE_CHECKED.format(source=_source_name(state))
-        if has_new_source(state)
-        else None
-    )
+    if has_new_source(state):
+        return messages.SOURCE_CHECKED.format(source=_source_name(state))
+    return None
 
 
 def note(state: ClusterState) -> str | None:
@@ -353,10 +349,7 @@ def action_results(state: ClusterState, now_s: float) -> dict[str, str]:
             results["source-lag-bytes"] = str(report.lag_bytes)
         if report.in_sync_s:
             results["source-lag-seconds"] = str(max(0, int(now_s) - report.in_sync_s))
-        if report.problem:
-            results["source-problem"] = report.problem
-        if report.failure:
-            results["source-failed-command"] = report.failure
-        if report.warning:
-            results["source-warning"] = report.warning
-    return results
+        results["source-problem"] = report.problem
+        results["source-failed-command"] = report.failure
+        results["source-warning"] = report.warning
+    return {key: text for key, text in results.items() if text}

@@ -13,17 +13,10 @@ import re
 from collections.abc import Iterator
 
 import constants as c
+from core import steps as s
 from core.parsers import schedule
 from core.state import ClusterState
-from core.steps import (
-    RelationView,
-    SetAppData,
-    SetUnitData,
-    Step,
-    publish_app_data,
-    publish_unit_data,
-)
-from core.values.access import PLAIN, Mode, ServedCertificate
+from core.values.access import PLAIN
 from core.values.observability import AlertGroup, AlertRule, BackupRecord, ScrapeJob, ScrapeTrust
 from decisions.cluster import forced_failover
 from decisions.data import restore_tests
@@ -52,15 +45,15 @@ def _latest_backup(state: ClusterState) -> BackupRecord:
     return BackupRecord.latest([_published_backup(state), *own])
 
 
-def unit_steps(state: ClusterState) -> Iterator[Step]:
+def unit_steps(state: ClusterState) -> Iterator[s.Step]:
     if state.is_leaving or state.stopping:
         return
     view = state.metrics
     if view.led and view.led not in view.failovers:
-        yield SetUnitData(c.FAILOVER_KEY, view.led)
+        yield s.SetUnitData(c.FAILOVER_KEY, view.led)
     backup = _latest_backup(state)
     if view.collectors and not state.is_leader and backup != _published_backup(state):
-        yield SetUnitData(c.BACKUP_KEY, backup.encode())
+        yield s.SetUnitData(c.BACKUP_KEY, backup.encode())
     wanted = {
         # Use the hostname: Juju may still report the IP address of an earlier pod.
         "prometheus_scrape_unit_address": state.host,
@@ -68,24 +61,24 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         "prometheus_scrape_unit_fqdn": state.host,
     }
     for each in view.collectors:
-        yield from publish_unit_data(c.METRICS_RELATION, each, wanted)
+        yield from s.publish_unit_data(c.METRICS_RELATION, each, wanted)
 
 
-def leader_steps(state: ClusterState) -> Iterator[Step]:
+def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     view = state.metrics
     if not state.is_active_leader or not view.collectors:
         return
     # Entries start with a ten-digit Unix time, so they sort chronologically.
     latest = max(view.failovers, default="")
     if latest > view.last_failover:
-        yield SetAppData(c.FAILOVER_KEY, latest)
+        yield s.SetAppData(c.FAILOVER_KEY, latest)
     if (backup := _latest_backup(state)) != view.last_backup:
-        yield SetAppData(c.BACKUP_KEY, backup.encode())
+        yield s.SetAppData(c.BACKUP_KEY, backup.encode())
     for each in view.collectors:
-        yield from publish_app_data(c.METRICS_RELATION, each, application_data(state, each))
+        yield from s.publish_app_data(c.METRICS_RELATION, each, application_data(state, each))
 
 
-def application_data(state: ClusterState, collector: RelationView) -> dict[str, str]:
+def application_data(state: ClusterState, collector: s.RelationView) -> dict[str, str]:
     topology = {**state.topology, "charm_name": state.charm, "unit": state.unit(state.host)}
     return {
         "scrape_metadata": json.dumps(topology),
@@ -96,32 +89,23 @@ def application_data(state: ClusterState, collector: RelationView) -> dict[str, 
 
 def recorded_facts(state: ClusterState) -> dict[str, object]:
     """Return Prometheus recording rules that turn values known only to the charm into metrics."""
-    found: list[tuple[str, str | None, float]] = [
-        ("redis_planned_units", None, len(state.planned))
-    ]
+    common = {**_labels(state), KIND_LABEL: c.REDIS}
+
+    def rule(name: str, value: float, **labels: str) -> dict[str, object]:
+        return {"record": name, "expr": f"vector({value})", "labels": common | labels}
+
+    rules = [rule("redis_planned_units", len(state.planned))]
     if last := state.metrics.last_failover:
-        found.append(("redis_last_failover_seconds", None, int(last.split()[1]) / 1000))
+        rules.append(rule("redis_last_failover_seconds", int(last.split()[1]) / 1000))
     if forced_s := forced_failover.latest_s(state):
-        found.append(("redis_last_forced_failover_timestamp_seconds", None, forced_s))
+        rules.append(rule("redis_last_forced_failover_timestamp_seconds", forced_s))
     for host in state.planned:
         record = state.tls.records.get(host)
         if record and record.redis_expires:
             name = "redis_certificate_expiry_timestamp_seconds"
-            found.append((name, state.unit(host), int(record.redis_expires)))
-    found += [(name, None, value) for name, value in _backup_facts(state)]
-    found += [(name, None, value) for name, value in restore_tests.facts(state)]
-    common = {**_labels(state), KIND_LABEL: c.REDIS}
-    return {
-        "name": _group_name(state, "Facts"),
-        "rules": [
-            {
-                "record": name,
-                "expr": f"vector({value})",
-                "labels": {**common, "juju_unit": unit} if unit else common,
-            }
-            for name, unit, value in found
-        ],
-    }
+            rules.append(rule(name, int(record.redis_expires), juju_unit=state.unit(host)))
+    rules += [rule(*fact) for fact in (*_backup_facts(state), *restore_tests.facts(state))]
+    return {"name": _group_name(state, "Facts"), "rules": rules}
 
 
 def _backup_facts(state: ClusterState) -> Iterator[tuple[str, int]]:
@@ -148,13 +132,13 @@ def _group_name(state: ClusterState, name: str) -> str:
     return re.sub("[^A-Za-z0-9_:]", "_", f"{state.instance}_{name}_rules")
 
 
-def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
+def jobs(state: ClusterState, collector: s.RelationView) -> list[ScrapeJob]:
     """Return the scrape jobs for Redis and Sentinel."""
     redis, sentinel = _job(c.REDIS, "/metrics"), _job(c.SENTINEL, "/scrape")
     # At Prometheus' default of a minute, RedisDown could take three minutes.
     redis["scrape_interval"] = "30s"
-    redis_has_tls = _has_tls(tls_rollout.redis_tls(state))
-    sentinel_has_tls = _has_tls(tls_rollout.sentinel_tls(state))
+    redis_has_tls = tls_rollout.redis_tls(state) not in (None, PLAIN)
+    sentinel_has_tls = tls_rollout.sentinel_tls(state) not in (None, PLAIN)
     material = state.tls.material
     # A certificate from a file resource may not cover the units' hostnames.
     is_named = redis_has_tls and material is not None and material.covers_hostnames
@@ -177,7 +161,7 @@ def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
     return [redis, sentinel]
 
 
-def _tls_config(state: ClusterState, collector: RelationView) -> ScrapeTrust:
+def _tls_config(state: ClusterState, collector: s.RelationView) -> ScrapeTrust:
     material, ca = state.tls.material, tls_rollout.bundle(state)
     takes_ca = _takes_ca_key(state, collector)
     if material and material.covers_hostnames:
@@ -191,7 +175,7 @@ def _tls_config(state: ClusterState, collector: RelationView) -> ScrapeTrust:
     return config
 
 
-def _takes_ca_key(state: ClusterState, collector: RelationView) -> bool:
+def _takes_ca_key(state: ClusterState, collector: s.RelationView) -> bool:
     """Whether this collector's scrape jobs pass the CA as ``ca`` instead of ``ca_file``.
 
     No collector accepts both keys in one job. opentelemetry-collector-k8s reads only ``ca``.
@@ -209,10 +193,6 @@ def _takes_ca_key(state: ClusterState, collector: RelationView) -> bool:
 def _job(kind: str, path: str) -> ScrapeJob:
     all_units = {"targets": [f"*:{c.EXPORTER_PORT}"], "labels": {KIND_LABEL: kind}}
     return ScrapeJob(job_name=kind, metrics_path=path, static_configs=[all_units])
-
-
-def _has_tls(serves: ServedCertificate | None) -> bool:
-    return (serves or PLAIN).mode is Mode.TLS
 
 
 def alert_groups(state: ClusterState) -> list[AlertGroup]:

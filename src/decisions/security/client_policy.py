@@ -19,8 +19,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.tls.clients
     if not state.is_leader or view.chosen == view.recorded:
         return
-    may_widen = not exposure_gate.has_invalid_option(state) and external_access.matches_options(
-        state
-    )
+    are_options_valid = not exposure_gate.has_invalid_option(state)
+    may_widen = are_options_valid and external_access.matches_options(state)
     if may_widen or not view.chosen.admits_more_than(view.recorded):
         yield SetAppData(c.CLIENT_AUTH_KEY, view.chosen.encode())

@@ -28,14 +28,7 @@ from collections.abc import Collection, Iterator, Mapping
 import constants as c
 import messages
 from core.acl_policy import acl, module_rules
-from core.acl_policy.acl import (
-    NO_PASSWORD,
-    AnonymousAccess,
-    CertificateSeeds,
-    Credentials,
-    User,
-    digest,
-)
+from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, CertificateSeeds, Credentials, User
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values.base import Hidden, replace
@@ -201,7 +194,7 @@ def expected(credentials: Credentials, kind: str) -> Logins:
             rule.name: frozenset(rule.digests) or acl.passwords_in(rule.rights.split())
             for rule in credentials.acl(kind)
         },
-        used={setting: digest(credentials[user]) for setting, user in acl.logins(kind).items()},
+        used={name: acl.digest(credentials[user]) for name, user in acl.logins(kind).items()},
     )
 
 
@@ -211,7 +204,7 @@ def logins_in_conf(text: str) -> dict[str, str]:
     text = text.replace('"', "")
     lines = (line.split()[1:] for line in text.splitlines() if line.startswith("sentinel "))
     settings = acl.logins(c.SENTINEL)
-    return {words[0]: digest(words[-1]) for words in lines if words[1:] and words[0] in settings}
+    return {each[0]: acl.digest(each[-1]) for each in lines if each[1:] and each[0] in settings}
 
 
 def login_steps(state: ClusterState) -> Iterator[Step]:
@@ -233,22 +226,16 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         return
     if not (state.pod.redis.ready and state.pod.sentinel.ready):
         return
+    redis, sentinel = state.passwords.redis_logins, state.passwords.sentinel_logins
     steps = [
-        *_node_steps(state.credentials, c.REDIS, state.passwords.redis_logins),
-        *_node_steps(state.credentials, c.SENTINEL, state.passwords.sentinel_logins),
+        *_node_steps(state.credentials, c.REDIS, redis),
+        *_node_steps(state.credentials, c.SENTINEL, sentinel),
     ]
     yield from steps
-    if (state.own_redis and not state.passwords.redis_logins) or (
-        state.own_sentinel and not state.passwords.sentinel_logins
-    ):
+    if (state.own_redis and not redis) or (state.own_sentinel and not sentinel):
         yield Requeue(messages.WHY_NO_ANSWER)
     is_current = state.pod.redis.current and state.pod.sentinel.current
-    if (
-        is_current
-        and state.passwords.redis_logins
-        and state.passwords.sentinel_logins
-        and not steps
-    ):
+    if is_current and redis and sentinel and not steps:
         yield SetUnitData(c.SERIAL_KEY, str(state.credentials.serial))
 
 
@@ -309,11 +296,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     credentials = state.credentials
     if not state.is_leader or credentials is None or not state.passwords.are_committed:
         return
-    if (
-        state.passwords.are_in_databag
-        and not state.migration_pending
-        and state.passwords.serials.keys() >= {*state.planned}
-    ):
+    all_have_secret = state.passwords.serials.keys() >= {*state.planned}
+    if state.passwords.are_in_databag and not state.migration_pending and all_have_secret:
         yield from (SetAppData(key, "") for key in c.PLAIN_PASSWORD_KEYS)
     if hosts_behind(state) or state.passwords.written:
         return
@@ -325,9 +309,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield ChangeSecret(replace(credentials, serial=serial, previous=kept))
     elif credentials.certificate.other:
         if not (tls_rollout.is_changing(state) or tls_rollout.changing_client_auth(state)):
-            yield ChangeSecret(
-                replace(credentials, serial=serial, certificate=_advanced(credentials))
-            )
+            seeds = _advanced(credentials)
+            yield ChangeSecret(replace(credentials, serial=serial, certificate=seeds))
     else:
         wanted = state.passwords.wanted.items()
         new = {user: password for user, password in wanted if password != credentials[user]}
@@ -464,10 +447,8 @@ def manual_change_status(state: ClusterState) -> str | None:
     if state.credentials is None or is_behind(state):
         return None
     found = []
-    for kind, now in (
-        (c.REDIS, state.passwords.redis_logins),
-        (c.SENTINEL, state.passwords.sentinel_logins),
-    ):
+    logins = {c.REDIS: state.passwords.redis_logins, c.SENTINEL: state.passwords.sentinel_logins}
+    for kind, now in logins.items():
         names = {user.listed: user.name for user in acl.TABLE if kind in user.rights}
         for step in _node_steps(state.credentials, kind, now):
             if isinstance(step, SetUsers):

@@ -227,16 +227,13 @@ def _restart_sentinel_steps(state: ClusterState) -> Iterator[Step]:
         return
     if state.tls.sentinel_lock != state.host:
         return
-    if (state.failing_over or state.handing_over) and not is_switching(state):
-        # The failover or handover may have started after the leader granted the lock.
-        yield Requeue(messages.WHY_SENTINEL_RESTARTS)
-    elif state.tls.is_restart_requested:
-        yield RestartSentinel(desired)
-    else:
-        # The leader sees this unit's restart request only after this hook ends, and until then may
-        # give the lock to another unit. So restart in a later hook. Requeue, since a unit gets no
-        # event for changes to its own databag.
-        yield Requeue(messages.WHY_SENTINEL_RESTARTS)
+    # The failover or handover may have started after the leader granted the lock.
+    is_busy = (state.failing_over or state.handing_over) and not is_switching(state)
+    # The leader sees this unit's restart request only after this hook ends, and until then may
+    # give the lock to another unit. So restart in a later hook. Requeue, since a unit gets no
+    # event for changes to its own databag.
+    may_restart = state.tls.is_restart_requested and not is_busy
+    yield RestartSentinel(desired) if may_restart else Requeue(messages.WHY_SENTINEL_RESTARTS)
 
 
 def _should_close_connections(state: ClusterState) -> bool:
@@ -294,11 +291,6 @@ def _next_record(state: ClusterState) -> TlsRecord:
     )
 
 
-def _of_other_revision(state: ClusterState) -> set[str]:
-    joined = set(state.planned) - state.not_joined - {state.host}
-    return {host for host in joined if state.rollout.of(host) not in ("", state.rollout.own)}
-
-
 def _open_connections(state: ClusterState) -> Mode:
     """Return the mode of the connections that Redis may have after this pass."""
     served, before = _mode(state.tls.redis), _own_record(state).connections or Mode.PLAIN
@@ -321,11 +313,8 @@ def _risks_false_failover(state: ClusterState) -> bool:
     replica over an older connection that is still open.
     """
     redis = state.own_redis
-    return (
-        redis is not None
-        and not redis.is_primary
-        and any(_cannot_reach_primary(state, host) for host in state.sentinels)
-    )
+    is_replica = redis is not None and not redis.is_primary
+    return is_replica and any(_cannot_reach_primary(state, host) for host in state.sentinels)
 
 
 def _cannot_reach_primary(state: ClusterState, host: str) -> bool:
@@ -429,10 +418,11 @@ def _awaits_modes(state: ClusterState) -> bool:
     """
     is_unknown = _known_mode(state, c.REDIS) is None
     # A new unit sees no record of the earlier ones until they have joined.
-    earlier = state.not_joined.intersection(takewhile(lambda h: h != state.host, state.planned))
-    unseen = {host for host in earlier if state.rollout.of(host) not in ("", state.rollout.own)}
+    earlier = takewhile(lambda h: h != state.host, state.planned)
+    hosts = (set(state.planned) - state.not_joined - {state.host}).union(earlier)
+    others = (host for host in hosts if state.rollout.of(host) not in ("", state.rollout.own))
     # Units that want TLS may never have started Redis, and need this refresh to do so.
-    records = (state.tls.records.get(h, TlsRecord()) for h in _of_other_revision(state) | unseen)
+    records = (state.tls.records.get(h, TlsRecord()) for h in others)
     return state.tls.wanted and is_unknown and any(r.wants is not Mode.TLS for r in records)
 
 
@@ -485,11 +475,9 @@ def transport(state: ClusterState) -> Transport:
 def no_certificate(state: ClusterState) -> str | None:
     if state.tls.is_unreadable:
         return messages.NO_CERTIFICATE_FILES
-    return (
-        messages.NO_CERTIFICATE.format(unit=state.unit(state.host))
-        if state.tls.awaits_issue
-        else None
-    )
+    if state.tls.awaits_issue:
+        return messages.NO_CERTIFICATE.format(unit=state.unit(state.host))
+    return None
 
 
 def cannot_start(state: ClusterState) -> str | None:

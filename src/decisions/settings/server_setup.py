@@ -109,9 +109,8 @@ def needs_check(state: ClusterState) -> bool:
     # Check again before each restart. Until the primary unloads the module, clients can still
     # create keys that depend on it.
     is_between_restarts = state.restarting not in pending_restart.hosts(state)
-    return state.setup.is_pending or (
-        is_between_restarts and drops_modules(state, primary_of(state))
-    )
+    may_unload = is_between_restarts and drops_modules(state, primary_of(state))
+    return state.setup.is_pending or may_unload
 
 
 def holds_restarts(state: ClusterState) -> bool:

@@ -8,10 +8,7 @@ primary. So no service starts until every unit has published the state of its vo
 leader has chosen the unit with the newest data as the primary.
 """
 
-import json
 from collections.abc import Iterator, Mapping, Sequence
-
-from msgspec.structs import asdict
 
 import constants as c
 import messages
@@ -48,8 +45,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     published = state.legacy_data.get(state.host)
     if state.migration_pending:
         if state.volume.legacy_data is not None and state.volume.legacy_data != published:
-            found = json.dumps(asdict(state.volume.legacy_data), sort_keys=True)
-            yield SetUnitData(c.LEGACY_DATA_KEY, found)
+            yield SetUnitData(c.LEGACY_DATA_KEY, state.volume.legacy_data.encode())
         elif published is None and state.pod.redis.ready:
             yield Requeue(messages.WHY_VOLUME_UNREAD)
     elif published is not None and not state.passwords.are_in_databag:

@@ -208,9 +208,8 @@ def _why_others_are_unfit(state: ClusterState, refresh: Refresh) -> str | None:
         return messages.WHY_NO_MAJORITY
     skipped = {state.unit(primary), *map(state.unit, refresh.refreshed)}
     replicas = [host for host in state.planned if state.unit(host) not in skipped]
-    unfit = [
-        h for h in replicas if candidates.verdict(state, primary, h) != candidates.Verdict.FIT
-    ]
+    verdicts = {host: candidates.verdict(state, primary, host) for host in replicas}
+    unfit = [host for host, verdict in verdicts.items() if verdict != candidates.Verdict.FIT]
     return messages.WHY_NOT_ALL_FIT.format(units=state.units(unfit)) if unfit else None
 
 

@@ -124,9 +124,8 @@ def old_peers_status(state: ClusterState) -> str | None:
     # The previous charm keeps its passwords in the databag, and publishes no version either.
     if not view.own or _is_new(state) or state.passwords.are_in_databag:
         return None
-    old = [
-        h for h in _started_hosts(state) if h != state.host and migrations.is_too_old(view.of(h))
-    ]
+    others = (host for host in _started_hosts(state) if host != state.host)
+    old = [host for host in others if migrations.is_too_old(view.of(host))]
     text = messages.OLD_PEERS.format(units=state.units(old), number=migrations.OLDEST_PEER)
     return text if old else None
 
