@@ -202,7 +202,7 @@ class RedisK8sCharm(ops.CharmBase):
         if isinstance(event, ops.SecretChangedEvent) and event.secret.label == c.SECRET_LABEL:
             return
         if self._hook.credentials:
-            app_secrets.release_awaited(self.model, self._hook.credentials)
+            app_secrets.release_awaited(self._hook.credentials)
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
         # No unit tracks this revision any more, so delete its passwords and keys from Juju.

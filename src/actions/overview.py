@@ -144,10 +144,7 @@ def status_table(found: Sequence[Row]) -> str:
 def _table(headings: Sequence[str], rows: Iterable[Sequence[str | int | None]]) -> str:
     lines = [headings, *(["-" if each is None else str(each) for each in row] for row in rows)]
     widths = [max(len(line[number]) for line in lines) for number in range(len(headings))]
-    return "\n".join(
-        "  ".join(text.ljust(width) for text, width in zip(line, widths, strict=True)).rstrip()
-        for line in lines
-    )
+    return "\n".join("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
 
 
 def comparison_table(state: ClusterState, candidates: Iterable[Candidate]) -> str:

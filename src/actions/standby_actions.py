@@ -126,9 +126,7 @@ def _results(before: ClusterState, promotion: StandbyPromotion) -> dict[str, str
     }
     if not promotion.accepts_writes:
         results["warning"] = messages.NOT_SERVING_YET
-    if not standby.follows(before):
-        return results
-    return results | _lost(before, promotion)
+    return results | _lost(before, promotion) if standby.follows(before) else results
 
 
 def _lost(before: ClusterState, promotion: StandbyPromotion) -> dict[str, str]:

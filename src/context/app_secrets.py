@@ -71,7 +71,7 @@ def revoke(hook: Hook, label: str) -> None:
     hook.memory.granted.pop(label, None)
 
 
-def release_awaited(model: ops.Model, credentials: Credentials) -> None:
+def release_awaited(credentials: Credentials) -> None:
     """Stop tracking the secret revisions whose end a rotation waits for. Any unit may do this."""
     for user in filter(is_valkey_user, credentials.previous):
         label = valkey_interface.label_of(user, valkey_interface.USER)

@@ -313,6 +313,9 @@ class ClusterState(Value):
     def with_volume(self, **changes: Any) -> "ClusterState":
         return replace(self, volume=replace(self.volume, **changes))
 
+    def with_tls(self, **changes: Any) -> "ClusterState":
+        return replace(self, tls=replace(self.tls, **changes))
+
     def with_passwords(self, **changes: Any) -> "ClusterState":
         return replace(self, passwords=replace(self.passwords, **changes))
 

@@ -113,7 +113,7 @@ def with_new_relations(hook: Hook, state: ClusterState) -> ClusterState:
         return state
     added = hook.added_endpoints()
     if c.CERTIFICATES_RELATION in added:
-        state = replace(state, tls=replace(state.tls, problem=None, awaits_issue=True))
+        state = state.with_tls(problem=None, awaits_issue=True)
     if lacks_store and not added.isdisjoint(object_stores.KINDS):
         state = replace(state, backups=replace(state.backups, problem=None, is_store_awaited=True))
     return state

@@ -10,7 +10,7 @@ import messages
 from context.hook import Hook
 from core.acl_policy import passwords
 from core.state import ClientsView, ClusterState, RolloutView
-from core.values.access import ClientPolicy, Mode, MutualTlsView, TlsRecord, TlsView
+from core.values.access import ClientPolicy, Mode, MutualTlsView, TlsRecord
 from core.values.base import replace
 from core.values.nodes import Logins
 from core.values.valkey_interface import ValkeyClient
@@ -114,15 +114,10 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
         return state
     clients = _mutual_tls_view(hook, state)
     if not (state.config.tls or records):
-        return replace(state, tls=TlsView(clients=clients))
-    view = TlsView(
-        wanted=state.config.tls,
-        active=True,
-        records=records,
-        sentinel_lock=hook.peers.app_data(c.SENTINEL_RESTART_KEY) or None,
-        clients=clients,
-    )
-    return _with_tls_view(hook, state, view)
+        return state.with_tls(clients=clients)
+    state = state.with_tls(wanted=state.config.tls, active=True, records=records, clients=clients)
+    lock = hook.peers.app_data(c.SENTINEL_RESTART_KEY) or None
+    return _with_transport(hook, state.with_tls(sentinel_lock=lock))
 
 
 def add_unrecorded_switch(hook: Hook, state: ClusterState) -> ClusterState:
@@ -138,31 +133,28 @@ def add_unrecorded_switch(hook: Hook, state: ClusterState) -> ClusterState:
     if found in (None, expected):
         return state
     logger.warning("the local Redis unexpectedly has TLS %s", "on" if found is Mode.TLS else "off")
-    return _with_tls_view(hook, state, replace(state.tls, has_unrecorded_switch=True))
+    return _with_transport(hook, state.with_tls(has_unrecorded_switch=True))
 
 
-def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterState:
-    """Add ``view``, with the certificates and the transport that it calls for."""
-    state = replace(state, tls=view)
+def _with_transport(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add the certificates and the transport that ``state.tls`` calls for."""
+    view = state.tls
     if tls_rollout.transport_mode(state) is not Mode.PLAIN or view.has_unrecorded_switch:
         # Imported lazily: only applications with TLS need cryptography.
         from context.client_certificates import of_units
 
         assert state.credentials
-        internal = of_units(state.credentials)
-        view = replace(view, clients=replace(view.clients, internal=internal))
-        state = replace(state, tls=view)
+        state = state.with_tls(clients=replace(view.clients, internal=of_units(state.credentials)))
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(view.records.get(state.host, TlsRecord()))
-        view = replace(
-            view, material=found.material, kept=found.kept, is_unreadable=found.is_unreadable
+        state = state.with_tls(
+            material=found.material, kept=found.kept, is_unreadable=found.is_unreadable
         )
         # ``is_tls_kept`` means that the operator has disabled TLS, but external Services still
         # need it. The existing certificate is enough for that, as it is for a departing unit.
         is_enough = found.material and (state.config.is_tls_kept or state.is_leaving)
         if view.wanted and not is_enough:
-            view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
-        state = replace(state, tls=view)
+            state = state.with_tls(problem=found.problem or None, awaits_issue=found.awaits_issue)
     return replace(state, transport=tls_rollout.transport(state))
 
 
@@ -208,8 +200,7 @@ def add_served_certificates(hook: Hook, state: ClusterState) -> ClusterState:
             sentinel_tls = hook.sentinel_agent.sentinel_status().serves
     except AdapterError as e:
         logger.info("The certificates that this unit serves are not known: %s", e)
-    view = replace(state.tls, redis=redis_tls, sentinel=sentinel_tls)
-    state = replace(state, tls=view)
+    state = state.with_tls(redis=redis_tls, sentinel=sentinel_tls)
     return replace(state, transport=tls_rollout.transport(state))
 
 
