@@ -21,10 +21,8 @@ func runHelpers(ctx context.Context, helpers []string) error {
 	poll.Each(helpers, func(helper string) {
 		for {
 			failures.Record(run(ctx, strings.Fields(helper)), "helpers: one has failed", "command", helper)
-			select {
-			case <-ctx.Done():
+			if !poll.Wait(ctx.Done(), time.Second) {
 				return
-			case <-time.After(time.Second):
 			}
 		}
 	})

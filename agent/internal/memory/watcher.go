@@ -46,7 +46,7 @@ type Watcher struct {
 	published   status.Memory
 	failures    errlog.Log
 
-	wake        chan struct{}
+	wake        poll.Signal
 	volume      atomic.Pointer[Volume]
 	hasOverflow atomic.Bool
 	isPausing   atomic.Bool
@@ -66,7 +66,7 @@ func NewWatcher(c *config.Cluster) (w *Watcher, lines []string) {
 		pause:     poll.Fast,
 		own:       map[string]*ownership{},
 		option:    c.MaxMemory,
-		wake:      make(chan struct{}, 1),
+		wake:      make(poll.Signal, 1),
 	}
 	w.volume.Store(&Volume{})
 	status.OfRedis.Update(func(s *status.Redis) { s.Memory = w.published })
@@ -86,7 +86,7 @@ func (w *Watcher) ReadLog(output string) {
 		w.hasOverflow.Store(true)
 	}
 	if strings.Contains(output, " started by pid ") {
-		w.checkNow()
+		w.wake.Send()
 	}
 }
 
@@ -96,14 +96,7 @@ func (w *Watcher) FollowVolume(v Volume) {
 		return
 	}
 	if old := w.volume.Swap(&v); *old != v {
-		w.checkNow()
-	}
-}
-
-func (w *Watcher) checkNow() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
+		w.wake.Send()
 	}
 }
 
@@ -193,13 +186,8 @@ func (w *Watcher) await(ctx context.Context, request func()) {
 		defer close(done)
 		request()
 	}()
-	for {
-		select {
-		case <-done:
-			return
-		case <-time.After(w.pause):
-			w.act(ctx, nil)
-		}
+	for poll.Wait(done, w.pause) {
+		w.act(ctx, nil)
 	}
 }
 

@@ -54,7 +54,7 @@ type loop struct {
 	lastSpace    control.Space
 
 	// A reply of another pod or a log line of Redis starts the next tick early. Redis logs each change of role or replication.
-	replied, logged signal
+	replied, logged poll.Signal
 	loggedAt        time.Time
 }
 
@@ -122,5 +122,5 @@ func (l *loop) readLog(output string) {
 	if volume.ShowsWriteError(output) {
 		l.writeErrorAt.Store(new(time.Now()))
 	}
-	l.logged.send()
+	l.logged.Send()
 }

@@ -17,6 +17,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/pod/image"
+	"pod-agent/internal/util/poll"
 )
 
 // process is a Redis or Sentinel child process.
@@ -62,14 +63,7 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 	return child, nil
 }
 
-func (p *process) isRunning() bool {
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return true
-	}
-}
+func (p *process) isRunning() bool { return !poll.IsClosed(p.exited) }
 
 // stop terminates the server and waits for it to exit. SIGTERM is sent repeatedly, because Redis refuses to shut down while
 // writing its first AOF. On a full volume that write never finishes, so the server is killed after a timeout.
@@ -81,10 +75,7 @@ func (p *process) stop() {
 	defer force.Stop()
 	for p.isRunning() {
 		_ = p.command.Process.Signal(syscall.SIGTERM) // Fails only once the server has exited.
-		select {
-		case <-p.exited:
-		case <-time.After(500 * time.Millisecond):
-		}
+		poll.Wait(p.exited, 500*time.Millisecond)
 	}
 }
 

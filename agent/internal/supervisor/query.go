@@ -9,16 +9,6 @@ import (
 // minInterval is the shortest time between two equal queries to other pods, and between two ticks that log lines trigger.
 const minInterval = 40 * time.Millisecond
 
-// signal wakes the control loop. It has a capacity of one.
-type signal chan struct{}
-
-func (s signal) send() {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-}
-
 // query runs one request at a time in the background. The zero value is ready to use.
 type query[T any] struct {
 	result       chan T // nil unless a request is running, or its result has not been taken
@@ -26,15 +16,15 @@ type query[T any] struct {
 }
 
 // start runs a request, and sends done when its result is ready. The result of an earlier request is dropped.
-func (q *query[T]) start(done signal, request func() T) { q.run(done, 0, request) }
+func (q *query[T]) start(done poll.Signal, request func() T) { q.run(done, 0, request) }
 
-func (q *query[T]) run(done signal, ifSlowerThan time.Duration, request func() T) {
+func (q *query[T]) run(done poll.Signal, ifSlowerThan time.Duration, request func() T) {
 	result, began := make(chan T, 1), poll.Now()
 	q.result, q.began = result, began
 	poll.Go(func() {
 		result <- request()
 		if poll.Since(began) >= ifSlowerThan {
-			done.send()
+			done.Send()
 		}
 	})
 }
@@ -53,7 +43,7 @@ func (q *query[T]) take() (result T) {
 }
 
 // await starts a request unless one is running, and waits a limited time for the result. A slower request sends late when it ends.
-func (q *query[T]) await(limit time.Duration, late signal, request func() T) (result T, isReady bool) {
+func (q *query[T]) await(limit time.Duration, late poll.Signal, request func() T) (result T, isReady bool) {
 	if q.result == nil {
 		q.run(late, limit, request)
 	}

@@ -14,6 +14,7 @@ import (
 	"pod-agent/internal/failover/shutdown"
 	"pod-agent/internal/pod/status"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // RunRedis starts Redis in the correct role and restarts it whenever it exits, until ctx is done.
@@ -28,7 +29,7 @@ func RunRedis(ctx context.Context) error {
 		*s = status.Redis{ReplicaOf: s.ReplicaOf, Interventions: s.Interventions, FencedLogins: s.FencedLogins}
 	})
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
-	l := &loop{notifiesCharm: files.Exists(config.LiveRedisConf), replied: make(signal, 1), logged: make(signal, 1)}
+	l := &loop{notifiesCharm: files.Exists(config.LiveRedisConf), replied: make(poll.Signal, 1), logged: make(poll.Signal, 1)}
 	l.Applier = Applier{Pod: l, Voter: &l.voter, Memory: &l.memory}
 	if !l.retry(stopped, func() (err error) { l.cluster, err = config.Load(); return err }) {
 		return nil
@@ -44,10 +45,8 @@ func RunRedis(ctx context.Context) error {
 			return nil
 		}
 		crashed, backoff = l.noteExit(backoff)
-		select {
-		case <-stopped:
+		if !poll.Wait(stopped, backoff) {
 			return nil
-		case <-time.After(backoff):
 		}
 	}
 }
@@ -58,10 +57,8 @@ func (l *loop) retry(stopped <-chan struct{}, step func() error) (hasSucceeded b
 	for err := step(); err != nil; err = step() {
 		l.failures.Record(err, "guarded start: Redis cannot be started")
 		l.reportStartFailure(err.Error())
-		select {
-		case <-stopped:
+		if !poll.Wait(stopped, time.Second) {
 			return false
-		case <-time.After(time.Second):
 		}
 	}
 	l.reportStartFailure("")
@@ -72,12 +69,8 @@ func (l *loop) retry(stopped <-chan struct{}, step func() error) (hasSucceeded b
 // during a graceful shutdown.
 func (l *loop) runUntilExit(ctx context.Context, stopped <-chan struct{}) (isStopped bool) {
 	for l.redis == nil {
-		if pause := l.tick(ctx); l.redis == nil {
-			select {
-			case <-stopped:
-				return true
-			case <-time.After(pause):
-			}
+		if pause := l.tick(ctx); l.redis == nil && !poll.Wait(stopped, pause) {
+			return true
 		}
 	}
 	// The shutdown must not wait for a tick, because the other services of the pod exit unless they see it begin.

@@ -43,10 +43,8 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
 			}
 		}
-		select {
-		case <-exited:
+		if !poll.Wait(exited, pause) {
 			return
-		case <-time.After(pause):
 		}
 		if !c.ContinuousBackup || time.Since(loaded) >= time.Second {
 			wasOn := c.ContinuousBackup

@@ -33,12 +33,7 @@ const (
 func watchDryRun(request RestoreRequest, caller io.Writer) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {
-		for {
-			select {
-			case <-stopped:
-				return
-			case <-time.After(dryRunCheckInterval):
-			}
+		for poll.Wait(stopped, dryRunCheckInterval) {
 			if err := errlog.Join(checkHeadroom(request, 0, 0), checkContainerMemory(), checkCaller(caller)); err != nil {
 				files.Discard(replayDir, config.RestoreIncoming)
 				errlog.Exit(err)

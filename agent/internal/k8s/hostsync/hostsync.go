@@ -67,11 +67,9 @@ func Run(ctx context.Context, c *config.Cluster) error {
 			}
 		}
 		dropStaleLinks(ctx, c, changed)
-		select {
-		case <-stopped:
+		if !poll.Wait(stopped, poll.Aligned(time.Second)) {
 			// Set the closed channel to nil, so that later iterations wait for the timer instead of spinning.
 			isStopped, stopped = true, nil
-		case <-time.After(poll.Aligned(time.Second)):
 		}
 	}
 	return nil

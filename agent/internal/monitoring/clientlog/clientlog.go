@@ -29,17 +29,13 @@ type Reader interface {
 // Copy logs the server's new SLOWLOG or ACL LOG entries by polling each reader, until the server exits.
 func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, readers ...Reader) {
 	failures := make([]errlog.Log, len(readers))
-	for {
-		select {
-		case <-exited:
-			return
-		case now := <-time.After(poll.Aligned(pollInterval)):
-			for i, each := range readers {
-				// Ignore errors from an unreachable, loading or busy server, because the agent's supervisor already logs those
-				// states.
-				if err := each.read(ctx, server, now); err == nil || isPersistent(err) {
-					failures[i].Record(err, "clients: slow or denied commands cannot be logged")
-				}
+	for poll.Wait(exited, poll.Aligned(pollInterval)) {
+		now := time.Now()
+		for i, each := range readers {
+			// Ignore errors from an unreachable, loading or busy server, because the agent's supervisor already logs those
+			// states.
+			if err := each.read(ctx, server, now); err == nil || isPersistent(err) {
+				failures[i].Record(err, "clients: slow or denied commands cannot be logged")
 			}
 		}
 	}

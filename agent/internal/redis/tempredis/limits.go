@@ -22,7 +22,7 @@ func MemoryBudget() int64 { return image.MemoryLimit() * memoryPercent / 100 }
 // EnforceLimits watches the temporary Redis until it exits, and kills it if memory or disk space runs low. Otherwise an OOM kill
 // would hit the whole container, or a full volume would make the unit's real Redis refuse writes.
 func (s *Server) EnforceLimits(spareBytes int64) {
-	for budget := MemoryBudget(); !s.HasExited(); time.Sleep(poll.Fast) {
+	for budget := MemoryBudget(); !poll.IsClosed(s.exited); time.Sleep(poll.Fast) {
 		if budget > 0 && residentBytes(s.process.Pid) > budget {
 			s.abort(errlog.ResourceError("the data needs more than %d MiB of memory, %d%% of the container's limit", budget>>20, memoryPercent))
 		}

@@ -95,7 +95,7 @@ func (s *Server) connect() *redis.Client {
 
 // AwaitReady waits until the server has loaded its data.
 func (s *Server) AwaitReady(ctx context.Context) error {
-	for started := time.Now(); !s.HasExited(); time.Sleep(poll.Fast) {
+	for started := time.Now(); !poll.IsClosed(s.exited); time.Sleep(poll.Fast) {
 		// Use a new client each time: after dial errors, go-redis retries only once a second.
 		client := s.connect()
 		err := client.Ping(ctx).Err()
@@ -105,16 +105,6 @@ func (s *Server) AwaitReady(ctx context.Context) error {
 		}
 	}
 	return ErrExited
-}
-
-// HasExited reports whether the process has exited.
-func (s *Server) HasExited() bool {
-	select {
-	case <-s.exited:
-		return true
-	default:
-		return false
-	}
 }
 
 // Stop kills the server and returns any error found in its output. It is idempotent.

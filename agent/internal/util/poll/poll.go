@@ -69,3 +69,34 @@ func Filter(hosts []string, matches func(host string) bool) (found []string) {
 	}
 	return found
 }
+
+// Wait sleeps for d in real time, unlike Sleep. It returns false as soon as done is closed or gets a value.
+func Wait(done <-chan struct{}, d time.Duration) (hasElapsed bool) {
+	select {
+	case <-done:
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// IsClosed reports whether done is closed, without waiting.
+func IsClosed(done <-chan struct{}) bool {
+	select {
+	case <-done:
+		return true
+	default:
+		return false
+	}
+}
+
+// Signal wakes a loop. It has a capacity of one.
+type Signal chan struct{}
+
+// Send never blocks.
+func (s Signal) Send() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}
