@@ -71,7 +71,7 @@ func (l *loop) checkFormat(ctx context.Context, primary *topology.Redis) (_ rdb.
 	if l.volume.Server.HasVersion(primary.Server) {
 		return rdb.Origin{}, false
 	}
-	payload, err := node.RedisAt(l.cluster, primary.Host).DumpFunctions(ctx)
+	payload, err := node.Ask[string](ctx, node.RedisAt(l.cluster, primary.Host).Server, node.Command{"FUNCTION", "DUMP"})
 	if err != nil {
 		return rdb.Origin{}, false
 	}

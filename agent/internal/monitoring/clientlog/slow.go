@@ -44,9 +44,8 @@ func (s *SlowlogReader) read(ctx context.Context, server node.Server, now time.T
 	}
 	// SLOWLOG does not record the user, so look it up for clients that are still connected.
 	users := map[string]string{}
-	list, err := query(ctx, server, node.Command{"CLIENT", "LIST"})
-	text, _ := list.(string)
-	for _, client := range topology.ParseClients(text) {
+	list, err := query[string](ctx, server, node.Command{"CLIENT", "LIST"})
+	for _, client := range topology.ParseClients(list) {
 		users[client.Address] = client.User
 	}
 	for _, each := range entries {
@@ -58,8 +57,7 @@ func (s *SlowlogReader) read(ctx context.Context, server node.Server, now time.T
 // StallSince searches SLOWLOG for a command that blocked Redis for at least stallThreshold. It ignores commands that finished
 // before the given time. It returns log fields that describe the command, or false if it finds no command or cannot read SLOWLOG.
 func StallSince(ctx context.Context, server node.Server, since time.Time) (fields []any, exists bool) {
-	reply, _ := query(ctx, server, node.Command{"SLOWLOG", "GET", maxEntries})
-	entries, _ := reply.([]any)
+	entries, _ := query[[]any](ctx, server, node.Command{"SLOWLOG", "GET", maxEntries})
 	for _, each := range entries {
 		if durationOf(each) >= stallThreshold && at[int64](each, 1) >= since.Unix() {
 			return describe(each, ""), true
@@ -77,8 +75,7 @@ func describe(entry any, user string) []any {
 // name.
 func (s *SlowlogReader) newEntries(ctx context.Context, server node.Server) ([]any, error) {
 	latest := func(count int) ([]any, error) {
-		reply, err := query(ctx, server, node.Command{"SLOWLOG", "GET", count})
-		entries, _ := reply.([]any)
+		entries, err := query[[]any](ctx, server, node.Command{"SLOWLOG", "GET", count})
 		return slices.DeleteFunc(entries, func(each any) bool { return at[int64](each, 0) < s.nextID }), err
 	}
 	if entries, err := latest(1); len(entries) == 0 {
@@ -89,9 +86,8 @@ func (s *SlowlogReader) newEntries(ctx context.Context, server node.Server) ([]a
 	return entries, err
 }
 
-func query(ctx context.Context, server node.Server, command node.Command) (any, error) {
-	replies, err := server.WithClientName(readerName).Query(ctx, command)
-	return at[any](replies, 0), err
+func query[T any](ctx context.Context, server node.Server, command node.Command) (T, error) {
+	return node.Ask[T](ctx, server.WithClientName(readerName), command)
 }
 
 // isOwn reports whether SlowlogReader itself sent the command in a SLOWLOG entry. The reader skips such entries to avoid an

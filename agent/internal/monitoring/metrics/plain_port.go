@@ -14,13 +14,12 @@ func collectPlainPort(to scrape, c *config.Cluster) {
 	if c.PlainPort == 0 {
 		return
 	}
-	replies, err := node.LocalRedis(c).Query(context.Background(), node.Command{"CLIENT", "LIST"})
+	list, err := node.Ask[string](context.Background(), node.LocalRedis(c).Server, node.Command{"CLIENT", "LIST"})
 	// redis_up explains the other failures.
 	if err == nil || node.IsErrorReply(err) {
 		failures.Record(err, "metrics: redis_plain_port_connections is missing")
 	}
 	if err == nil {
-		list, _ := replies[0].(string)
 		to.gauge("redis_plain_port_connections", "Number of connections to the port without TLS", float64(countOnPort(list, c.PlainPort)))
 	}
 }

@@ -11,15 +11,12 @@ import (
 // GET, which the exporter's ACL user is not allowed to run. Every scrape would then cause an ACL denial, which would hide real
 // denials and fire the RedisAccessDenied alert.
 func collectSlowlog(to scrape, c *config.Cluster) {
-	replies, err := node.LocalRedis(c).Query(context.Background(), node.Command{"SLOWLOG", "LEN"})
+	length, err := node.Ask[int64](context.Background(), node.LocalRedis(c).Server, node.Command{"SLOWLOG", "LEN"})
 	// Log only error replies. If Redis is unreachable, redis_exporter already logs that and sets redis_up to 0.
 	if err == nil || node.IsErrorReply(err) {
 		failures.Record(err, "metrics: redis_slowlog_length is missing")
 	}
-	if err != nil {
-		return
-	}
-	if length, isNumber := replies[0].(int64); isNumber {
+	if err == nil {
 		to.gauge("redis_slowlog_length", "Number of entries in SLOWLOG", float64(length))
 	}
 }

@@ -37,11 +37,10 @@ func (s Sentinel) Hello(ctx context.Context) (Hello, error) {
 // Deliver gives this Sentinel the hello of another, as that one would. The sender is named as this Sentinel already knows it, so
 // the message cannot add a voter.
 func (s Sentinel) Deliver(ctx context.Context, h Hello) error {
-	replies, err := s.Query(ctx, s.command("SENTINELS"))
+	others, err := Ask[[]any](ctx, s.Server, s.command("SENTINELS"))
 	if err != nil {
 		return err
 	}
-	others, _ := replies[0].([]any)
 	for _, each := range others {
 		if sender := topology.ParsePairs(each); sender["ip"] == h.from && sender["port"] != "0" && sender["runid"] != "" {
 			// The first epoch is the sender's current one, which is at least that of its configuration.

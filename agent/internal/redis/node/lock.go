@@ -31,12 +31,10 @@ const (
 // subscribers returns the number of subscribers of a channel.
 func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
 	command := Command{"PUBSUB", "NUMSUB", channel}
-	replies, err := r.Query(ctx, command)
+	pair, err := Ask[[]any](ctx, r.Server, command)
 	if err != nil {
 		return 0, err
-	}
-	pair, _ := replies[0].([]any)
-	if len(pair) < 2 {
+	} else if len(pair) < 2 {
 		return 0, r.wrapError(command, errUnexpected)
 	}
 	number, _ := pair[1].(int64)

@@ -41,7 +41,7 @@ func (r Redis) Info(ctx context.Context, sections ...Section) (topology.Info, er
 	for _, each := range sections {
 		command = append(command, string(each))
 	}
-	text, err := r.text(ctx, command)
+	text, err := Ask[string](ctx, r.Server, command)
 	if err == nil && text == "" {
 		err = r.wrapError(command, errUnexpected)
 	}
@@ -121,21 +121,13 @@ func (r Redis) parseSetting(command Command, reply any, name string) (int, error
 
 // Modules returns the paths of the loaded modules, excluding built-in ones.
 func (r Redis) Modules(ctx context.Context) (paths []string, err error) {
-	command := Command{"MODULE", "LIST"}
-	replies, err := r.Query(ctx, command)
-	if err != nil {
-		return nil, err
-	}
-	modules, isList := replies[0].([]any)
-	if !isList {
-		return nil, r.wrapError(command, errUnexpected)
-	}
+	modules, err := Ask[[]any](ctx, r.Server, Command{"MODULE", "LIST"})
 	for _, each := range modules {
 		if path := topology.ParsePairs(each)["path"]; filepath.IsAbs(path) {
 			paths = append(paths, path)
 		}
 	}
-	return paths, nil
+	return paths, err
 }
 
 // SetPriority sets replica-priority.
@@ -284,7 +276,7 @@ const (
 
 // Clients lists the connections of the given type.
 func (r Redis) Clients(ctx context.Context, kind ClientType) ([]topology.Client, error) {
-	list, err := r.text(ctx, Command{"CLIENT", "LIST", "TYPE", string(kind)})
+	list, err := Ask[string](ctx, r.Server, Command{"CLIENT", "LIST", "TYPE", string(kind)})
 	return topology.ParseClients(list), err
 }
 
@@ -340,9 +332,4 @@ func (r Redis) closeAppClients(ctx context.Context, isChosen func(topology.Clien
 // CloseClients closes all connections except replication links.
 func (r Redis) CloseClients(ctx context.Context) error {
 	return r.Disconnect(ctx, NormalClients, Subscribers)
-}
-
-// DumpFunctions returns the functions of this Redis as an RDB payload.
-func (r Redis) DumpFunctions(ctx context.Context) (string, error) {
-	return r.text(ctx, Command{"FUNCTION", "DUMP"})
 }

@@ -156,24 +156,24 @@ func (s Server) Do(ctx context.Context, commands ...Command) error {
 // Ping sends PING and returns any error.
 func (s Server) Ping(ctx context.Context) error { return s.Do(ctx, Command{"PING"}) }
 
-// text returns the string reply to a command.
-func (s Server) text(ctx context.Context, command Command) (string, error) {
+// Ask sends one command and returns its reply, which must be a T.
+func Ask[T any](ctx context.Context, s Server, command Command) (reply T, err error) {
 	replies, err := s.Query(ctx, command)
 	if err != nil {
-		return "", err
+		return reply, err
 	}
-	text, isText := replies[0].(string)
-	if !isText {
-		return "", s.wrapError(command, errUnexpected)
+	reply, isExpected := replies[0].(T)
+	if !isExpected {
+		return reply, s.wrapError(command, errUnexpected)
 	}
-	return text, nil
+	return reply, nil
 }
 
 var errUnexpected = errors.New("unexpected reply")
 
 // expectOK sends a command whose reply must be OK.
 func (s Server) expectOK(ctx context.Context, command Command) error {
-	text, err := s.text(ctx, command)
+	text, err := Ask[string](ctx, s, command)
 	if err == nil && text != "OK" {
 		return s.wrapError(command, errUnexpected)
 	}
