@@ -120,10 +120,10 @@ func (w *Watcher) Run(ctx context.Context, pid int, exited <-chan struct{}) {
 	client := connect()
 	defer func() { files.CloseQuietly(client) }()
 	for {
+		err := w.check(ctx, client)
 		// The control loop already logs a Redis that is unreachable or busy.
-		if err := w.check(ctx, client); err == nil || node.IsErrorReply(err) && !node.HasErrorCode(err, "BUSY") {
-			w.failures.Record(err, "memory: Redis cannot be kept within its limit")
-		} else if node.IsConnRefused(err) {
+		node.RecordErrorReply(&w.failures, err, "memory: Redis cannot be kept within its limit", "BUSY")
+		if node.IsConnRefused(err) {
 			// Create a new client, because go-redis would keep returning the cached dial error for a second.
 			files.CloseQuietly(client)
 			client = connect()

@@ -133,7 +133,7 @@ func resetFsyncPolicy(ctx context.Context, server *process, cluster *config.Clus
 	for server.isRunning() {
 		policy := fsyncPolicy(cluster)
 		err := node.LocalRedis(cluster).Set(ctx, node.FsyncSetting, policy)
-		logErrorReply(failures, err, "sync: appendfsync cannot be reset")
+		node.RecordErrorReply(failures, err, "sync: appendfsync cannot be reset")
 		if err == nil && policy == fsyncPolicy(cluster) {
 			break
 		}

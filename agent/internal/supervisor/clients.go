@@ -34,20 +34,12 @@ func limitClients(ctx context.Context, server *process, locate func(*config.Clus
 		if err == nil {
 			pause, err = closeNewest(ctx, client, cluster)
 		}
-		logErrorReply(&failures, err, "clients: their number cannot be limited")
+		node.RecordErrorReply(&failures, err, "clients: their number cannot be limited")
 		if err != nil && client != nil {
 			files.CloseQuietly(client)
 			client = nil
 		}
 		time.Sleep(pause)
-	}
-}
-
-// logErrorReply logs err if it is an error reply from the server. Connection errors are not logged, because they are expected
-// whenever the server starts, stops or is demoted.
-func logErrorReply(failures *errlog.Log, err error, message string) {
-	if err == nil || node.IsErrorReply(err) {
-		failures.Record(err, message)
 	}
 }
 
@@ -111,7 +103,7 @@ func closeRefusedWriters(ctx context.Context, server *process, cluster *config.C
 		pause := poll.Aligned(writersCheckInterval)
 		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
 			err = closeWriters(ctx, client, cluster)
-			logErrorReply(&failures, err, "clients: those that write to this replica cannot be disconnected")
+			node.RecordErrorReply(&failures, err, "clients: those that write to this replica cannot be disconnected")
 			if err == nil {
 				// CLIENT LIST is slow with thousands of clients, so back off in proportion.
 				refused, pause = now, max(writersRecheckInterval, 5*time.Since(began))

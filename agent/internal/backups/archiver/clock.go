@@ -35,9 +35,8 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 			pause = tickPeriodMS * time.Millisecond
 			err := clock.Eval(ctx, tickScript, nil, timeChannel).Err()
 			// Do not log that Redis is unreachable or loading, because package supervisor already does.
-			if err == nil || node.IsErrorReply(err) && !node.HasErrorCode(err, "LOADING") {
-				failures.Record(err, "continuous backup: the time is not published")
-			} else if node.IsConnRefused(err) {
+			node.RecordErrorReply(&failures, err, "continuous backup: the time is not published", "LOADING")
+			if node.IsConnRefused(err) {
 				// Create a new client, because go-redis would keep returning the cached dial error for a second.
 				files.CloseQuietly(clock)
 				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)

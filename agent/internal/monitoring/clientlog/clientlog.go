@@ -34,15 +34,10 @@ func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, reade
 		for i, each := range readers {
 			// Ignore errors from an unreachable, loading or busy server, because the agent's supervisor already logs those
 			// states.
-			if err := each.read(ctx, server, now); err == nil || isPersistent(err) {
-				failures[i].Record(err, "clients: slow or denied commands cannot be logged")
-			}
+			err := each.read(ctx, server, now)
+			node.RecordErrorReply(&failures[i], err, "clients: slow or denied commands cannot be logged", "LOADING", "BUSY")
 		}
 	}
-}
-
-func isPersistent(err error) bool {
-	return node.IsErrorReply(err) && !node.HasErrorCode(err, "LOADING") && !node.HasErrorCode(err, "BUSY")
 }
 
 // rateLimiter allows linesPerMinute log lines a minute, and counts the suppressed events.

@@ -19,9 +19,7 @@ func collectKeys(to scrape, c *config.Cluster) {
 	}
 	sizes, err := keySizes(context.Background(), node.LocalRedis(c).Server, c.Metrics.Keys)
 	// redis_up and redis_loading_dump_file explain the other failures.
-	if err == nil || node.IsErrorReply(err) && !node.HasErrorCode(err, "LOADING") {
-		failures.Record(err, "metrics: redis_key_size is missing")
-	}
+	node.RecordErrorReply(&failures, err, "metrics: redis_key_size is missing", "LOADING")
 	for key, size := range sizes {
 		to.gauge("redis_key_size", "Number of elements of the key, or bytes of a string; 0 if it does not exist",
 			float64(size), label{"db", fmt.Sprint("db", key.Database)}, label{"key", key.Name})

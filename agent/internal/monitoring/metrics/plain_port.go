@@ -16,9 +16,7 @@ func collectPlainPort(to scrape, c *config.Cluster) {
 	}
 	list, err := node.Ask[string](context.Background(), node.LocalRedis(c).Server, node.Command{"CLIENT", "LIST"})
 	// redis_up explains the other failures.
-	if err == nil || node.IsErrorReply(err) {
-		failures.Record(err, "metrics: redis_plain_port_connections is missing")
-	}
+	node.RecordErrorReply(&failures, err, "metrics: redis_plain_port_connections is missing")
 	if err == nil {
 		to.gauge("redis_plain_port_connections", "Number of connections to the port without TLS", float64(countOnPort(list, c.PlainPort)))
 	}

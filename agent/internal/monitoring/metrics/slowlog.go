@@ -13,9 +13,7 @@ import (
 func collectSlowlog(to scrape, c *config.Cluster) {
 	length, err := node.Ask[int64](context.Background(), node.LocalRedis(c).Server, node.Command{"SLOWLOG", "LEN"})
 	// Log only error replies. If Redis is unreachable, redis_exporter already logs that and sets redis_up to 0.
-	if err == nil || node.IsErrorReply(err) {
-		failures.Record(err, "metrics: redis_slowlog_length is missing")
-	}
+	node.RecordErrorReply(&failures, err, "metrics: redis_slowlog_length is missing")
 	if err == nil {
 		to.gauge("redis_slowlog_length", "Number of entries in SLOWLOG", float64(length))
 	}

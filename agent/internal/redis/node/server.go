@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/util/errlog"
 )
 
 // Server is a Redis, a Sentinel, or the agent of another pod.
@@ -71,6 +72,15 @@ func IsErrorReply(err error) bool { return errors.As(err, new(redis.Error)) }
 
 // HasErrorCode reports whether err is an error reply with a code such as "BUSY".
 func HasErrorCode(err error, code string) bool { return redis.HasErrorPrefix(err, code) }
+
+// RecordErrorReply is failures.Record for a success, and for an error reply with none of the ignored codes. Connection errors
+// are not logged, because they are expected whenever the server starts, stops or is demoted.
+func RecordErrorReply(failures *errlog.Log, err error, message string, ignored ...string) {
+	isIgnored := slices.ContainsFunc(ignored, func(code string) bool { return HasErrorCode(err, code) })
+	if err == nil || IsErrorReply(err) && !isIgnored {
+		failures.Record(err, message)
+	}
+}
 
 // IsTimeout reports whether err is a request timeout.
 func IsTimeout(err error) bool {
