@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -268,10 +267,7 @@ func writeFile(_ context.Context, arguments []string) error {
 	if err != nil {
 		return err
 	}
-	if err := files.MakeDirDurably(filepath.Dir(arguments[0])); err != nil {
-		return err
-	}
-	return files.WriteDurably(arguments[0], string(text))
+	return files.WriteDurablyWithDir(arguments[0], string(text))
 }
 
 // onEvent is Sentinel's notification-script. Its arguments are the event type and description.

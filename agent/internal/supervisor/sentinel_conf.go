@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -40,12 +39,7 @@ func writeSentinelConf(ctx context.Context, c *config.Cluster) (path string, err
 }
 
 // saveSentinelConf syncs the file, as Sentinel does. After a power failure it must still have Sentinel's ID and epoch.
-func saveSentinelConf(text string) error {
-	if err := files.MakeDirDurably(filepath.Dir(config.SentinelConf)); err != nil {
-		return err
-	}
-	return files.WriteDurably(config.SentinelConf, text)
-}
+func saveSentinelConf(text string) error { return files.WriteDurablyWithDir(config.SentinelConf, text) }
 
 var savedEpoch = regexp.MustCompile(`(?m)^sentinel config-epoch \S+ ([1-9]\d{0,17})\n`)
 

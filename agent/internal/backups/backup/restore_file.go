@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"regexp"
 
 	"filippo.io/age"
@@ -83,10 +82,12 @@ func receive(from io.Reader, path string, request RestoreRequest) error {
 		return err
 	}
 	// Enforce the limit while unpacking: gzip's size field is modulo 4 GiB and cannot be trusted.
-	written, err := save(io.LimitReader(content, room+1), path)
+	written, err := files.Save(path, io.LimitReader(content, room+1))
 	switch {
+	case errors.As(err, new(*fs.PathError)):
+		return fmt.Errorf("it cannot be written to the volume: %w", err)
 	case err != nil:
-		return err
+		return unreadable(err)
 	case written > room:
 		return errlog.ResourceError("the volume has %d MiB free, which is enough for %d MiB of data; unpacked, it is larger", free>>20, room>>20)
 	case int64(received) != request.Bytes:
@@ -95,25 +96,6 @@ func receive(from io.Reader, path string, request RestoreRequest) error {
 		return errors.New("the backup has changed since it was made: its SHA-256 does not match the manifest")
 	}
 	return nil
-}
-
-// save writes the content of a backup to a file, and returns its size.
-func save(content io.Reader, path string) (int64, error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
-	}
-	defer files.CloseQuietly(file)
-	written, err := io.Copy(&files.SyncingWriter{File: file}, content)
-	if err == nil {
-		err = file.Sync()
-	}
-	if errors.As(err, new(*fs.PathError)) {
-		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
-	} else if err != nil {
-		return 0, unreadable(err)
-	}
-	return written, nil
 }
 
 // unwrap strips age encryption and gzip compression from a backup. If the content is not an RDB file, the error names its format.

@@ -195,7 +195,7 @@ func (v *Volume) Repair() error {
 	if err := copyFrom(last, before-bytes, kept); err != nil {
 		return err
 	}
-	if err := errlog.Join(files.Sync(kept), files.Sync(folder), files.Sync(config.DataDir)); err != nil {
+	if err := errlog.Join(files.Sync(folder), files.Sync(config.DataDir)); err != nil {
 		return err
 	}
 	if err := os.Truncate(last, before-bytes); err != nil {
@@ -213,16 +213,8 @@ func copyFrom(path string, offset int64, target string) error {
 		return err
 	}
 	defer files.CloseQuietly(source)
-	if _, err := source.Seek(offset, io.SeekStart); err != nil {
-		return err
+	if _, err = source.Seek(offset, io.SeekStart); err == nil {
+		_, err = files.Save(target, source)
 	}
-	kept, err := os.OpenFile(target, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	defer files.CloseQuietly(kept)
-	if _, err := io.Copy(kept, source); err != nil {
-		return err
-	}
-	return kept.Close()
+	return err
 }

@@ -43,12 +43,30 @@ func WriteDurably(path, text string) error {
 	return Sync(filepath.Dir(path))
 }
 
-// MakeDirDurably creates a directory, if it is missing, and fsyncs its parent.
-func MakeDirDurably(path string) error {
-	if err := os.Mkdir(path, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+// WriteDurablyWithDir is like WriteDurably, but first creates the directory, if it is missing, and fsyncs its parent.
+func WriteDurablyWithDir(path, text string) error {
+	dir := filepath.Dir(path)
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return Sync(filepath.Dir(path))
+	if err := Sync(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	return WriteDurably(path, text)
+}
+
+// Save writes a stream to a file, fsyncs that, and returns its size.
+func Save(path string, content io.Reader) (int64, error) {
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer CloseQuietly(file)
+	written, err := io.Copy(&SyncingWriter{File: file}, content)
+	if err == nil {
+		err = file.Sync()
+	}
+	return written, err
 }
 
 // RemoveDurably removes a file, if it exists, and fsyncs its directory.

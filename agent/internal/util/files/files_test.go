@@ -1,6 +1,7 @@
 package files
 
 import (
+	"bytes"
 	"math"
 	"os"
 	"path/filepath"
@@ -35,5 +36,27 @@ func TestReportIsPublishedEvenIfFsyncFails(t *testing.T) {
 	WriteReportDurably(path, "failed")
 	if !Exists(path) {
 		t.Error("the report was not renamed into place")
+	}
+}
+
+func TestDurableWriteCreatesTheDirectory(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "new", "file")
+	for _, text := range []string{"first", "second"} {
+		if err := WriteDurablyWithDir(path, text); err != nil {
+			t.Fatal(err)
+		}
+		if found, err := ReadIfExists(path); found != text {
+			t.Errorf("%q, %v", found, err)
+		}
+	}
+}
+
+func TestSaveReplacesALongerFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	for _, size := range []int64{maxDirtyBytes + 1, 3} {
+		written, err := Save(path, bytes.NewReader(make([]byte, size)))
+		if err != nil || written != size || Size(path) != size {
+			t.Errorf("%d of %d bytes, %v", written, size, err)
+		}
 	}
 }
