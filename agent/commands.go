@@ -94,13 +94,13 @@ agent has exited.`, untilStopped(linger)},
 	{"restrict", "", `Keeps all users but root from reading the pod's Kubernetes token, and from replacing Pebble's socket.
 Then replaces this container's copy of the agent with a link to the pod's, if that is safe.`, restrict},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
-as JSON what it accepts and what it rejects.`, checkSettings},
+as JSON what it accepts and what it rejects.`, asPreflight(preflight.CheckSettings, printJSON)},
 	{"list-commands", "", `Reads module files and settings as JSON from stdin, and prints as JSON the commands and
-ACL categories of a helper Redis with them.`, listCommands},
+ACL categories of a helper Redis with them.`, asPreflight(preflight.ListCommands, printJSON)},
 	{"check-modules-off", "", `Reads as JSON from stdin which module files are to be unloaded, and prints why the data of the
 primary needs them, if it does.`, withCluster(checkModulesOff)},
 	{"check-data", "", `Reads module files and settings as JSON from stdin, and prints why a helper Redis with them cannot
-load the data on the volume, if it cannot. The Redis of this pod must not be running.`, checkData},
+load the data on the volume, if it cannot. The Redis of this pod must not be running.`, asPreflight(preflight.CheckData, printLine)},
 	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
 	{"show-snapshot", "TIME", `Prints as JSON the replication position of dump.rdb, unless the file is older than the last write,
 at the Unix time TIME in milliseconds.`, showSnapshot},
@@ -111,7 +111,7 @@ user's symlinks as root is unsafe.`, readFile},
 }
 
 // printJSON prints the result of a command, unless it has failed.
-func printJSON(result any, err error) error {
+func printJSON[Result any](result Result, err error) error {
 	if err != nil {
 		return err
 	}
@@ -204,36 +204,23 @@ func restrict(context.Context, []string) error {
 	return err
 }
 
-func checkSettings(ctx context.Context, _ []string) error {
-	return runPreflight(func(dir string, q preflight.SettingsRequest) error {
-		return printJSON(preflight.CheckSettings(ctx, dir, q))
-	})
-}
-
-func listCommands(ctx context.Context, _ []string) error {
-	return runPreflight(func(dir string, q preflight.StartRequest) error {
-		return printJSON(preflight.ListCommands(ctx, dir, q))
-	})
-}
-
-func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
-	return runPreflight(func(dir string, q preflight.ModulesRequest) error {
-		return printLine(preflight.CheckModulesOff(ctx, c, dir, q))
-	})
-}
-
-func checkData(ctx context.Context, _ []string) error {
-	return runPreflight(func(dir string, q preflight.StartRequest) error { return printLine(preflight.CheckData(ctx, dir, q)) })
-}
-
-// runPreflight gives a check the request on stdin, and a temporary directory for its helper Redis.
-func runPreflight[Request any](check func(dir string, request Request) error) error {
-	dir, err := os.MkdirTemp("", "preflight")
-	if err != nil {
-		return fmt.Errorf("make a directory for a helper Redis: %w", err)
+func checkModulesOff(ctx context.Context, c *config.Cluster, arguments []string) error {
+	check := func(ctx context.Context, dir string, q preflight.ModulesRequest) (string, error) {
+		return preflight.CheckModulesOff(ctx, c, dir, q)
 	}
-	defer files.Discard(dir)
-	return withJSON(os.Stdin, func(request Request) error { return check(dir, request) })
+	return asPreflight(check, printLine)(ctx, arguments)
+}
+
+// asPreflight wraps a check, which gets the request on stdin and a temporary directory for its helper Redis.
+func asPreflight[Request, Result any](check func(context.Context, string, Request) (Result, error), show func(Result, error) error) runner {
+	return func(ctx context.Context, _ []string) error {
+		dir, err := os.MkdirTemp("", "preflight")
+		if err != nil {
+			return fmt.Errorf("make a directory for a helper Redis: %w", err)
+		}
+		defer files.Discard(dir)
+		return withJSON(os.Stdin, func(request Request) error { return show(check(ctx, dir, request)) })
+	}
 }
 
 func checkVolume(context.Context, []string) error {
@@ -268,17 +255,4 @@ func writeFile(_ context.Context, arguments []string) error {
 		return err
 	}
 	return files.WriteDurablyWithDir(arguments[0], string(text))
-}
-
-// onEvent is Sentinel's notification-script. Its arguments are the event type and description.
-func onEvent(ctx context.Context, c *config.Cluster, arguments []string) error {
-	supervisor.OnEvent(ctx, c, arguments[0], arguments[1])
-	return nil
-}
-
-// onSwitch is Sentinel's client-reconfig-script. Its arguments are: master name, role, state, old host, old port, new host, new
-// port.
-func onSwitch(ctx context.Context, c *config.Cluster, arguments []string) error {
-	supervisor.OnSwitch(ctx, c, arguments[3], arguments[5])
-	return nil
 }

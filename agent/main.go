@@ -17,6 +17,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/pod/image"
+	"pod-agent/internal/supervisor"
 	"pod-agent/internal/util/errlog"
 )
 
@@ -44,9 +45,9 @@ func run(ctx context.Context, args []string) error {
 	// Sentinel runs this binary as a script, without a subcommand. A notification-script call starts with an event such as
 	// "+sdown". A client-reconfig-script call starts with an arbitrary master name, followed by "leader" or "observer".
 	if len(args) == 2 && strings.ContainsAny(args[0][:min(1, len(args[0]))], "+-") {
-		return withCluster(onEvent)(ctx, args)
+		return withCluster(supervisor.OnEvent)(ctx, args)
 	} else if len(args) == 7 && (args[1] == "leader" || args[1] == "observer") {
-		return withCluster(onSwitch)(ctx, args)
+		return withCluster(supervisor.OnSwitch)(ctx, args)
 	}
 	for _, each := range commands {
 		if len(args) == 0 || each.name != args[0] {

@@ -17,9 +17,9 @@ import (
 // Sentinel runs OnEvent and OnSwitch as scripts, and their output appears in Sentinel's log. They never return an error, because
 // Sentinel would rerun a failed script 30 s later with stale arguments.
 
-// OnEvent is Sentinel's notification-script.
-func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
-	switch kind {
+// OnEvent is Sentinel's notification-script. Its arguments are the event type and description.
+func OnEvent(ctx context.Context, c *config.Cluster, arguments []string) error {
+	switch kind, text := arguments[0], arguments[1]; kind {
 	case "+elected-leader":
 		// This Sentinel leads the failover. The event text is: "master", name, host, port.
 		if about := strings.Fields(text); len(about) > 2 {
@@ -35,6 +35,7 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 			slog.Warn("failover: aborted by this Sentinel", "reason", reason)
 		}
 	}
+	return nil
 }
 
 // urgencyOfDown returns how much it matters to this unit that a node is down, or up again. Another unit's replica or Sentinel does
@@ -65,16 +66,19 @@ func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 	}
 }
 
-// OnSwitch is Sentinel's client-reconfig-script, called when the primary has changed.
-func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string) {
+// OnSwitch is Sentinel's client-reconfig-script, called when the primary has changed. Its arguments are: master name, role, state,
+// old host, old port, new host, new port.
+func OnSwitch(ctx context.Context, c *config.Cluster, arguments []string) error {
+	oldPrimary, primary := arguments[3], arguments[5]
 	if oldPrimary == primary {
-		return
+		return nil
 	}
 	if oldPrimary == c.Host && node.LocalSentinel(c).Advertises(ctx, primary) {
 		errlog.Warn(demoteLocal(ctx, c, primary), "failover: the local Redis is replaced, and cannot be demoted")
 	}
 	notify.Charm(notify.Now)
 	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
+	return nil
 }
 
 func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
