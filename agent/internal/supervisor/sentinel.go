@@ -100,10 +100,7 @@ func hasHostsEntries(c *config.Cluster) bool {
 func sentinelOptions(c *config.Cluster) []string {
 	port := strconv.Itoa(c.SentinelPort)
 	if served := c.Sentinel; served.Cert != "" {
-		authClients := "no"
-		if served.RequiresClientCert {
-			authClients = "yes"
-		}
+		authClients := yesOrNo[served.RequiresClientCert]
 		options := []string{
 			"--port", "0", "--tls-port", port, "--tls-replication", "yes", "--tls-auth-clients", authClients,
 			"--tls-cert-file", served.Cert, "--tls-key-file", served.Key, "--tls-ca-cert-file", served.CAFile,

@@ -60,7 +60,7 @@ func (l *loop) repairVolume() {
 		reportEnded("")
 		notify.Charm(notify.Now)
 	}
-	if l.volume.DatabasesChanged() || l.volume.ModulesChanged() {
+	if l.volume.SettingsChanged() {
 		l.volume.ClearDamage()
 	}
 }

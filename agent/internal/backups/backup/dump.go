@@ -162,7 +162,7 @@ func findDumpSource(ctx context.Context, c *config.Cluster, wait time.Duration) 
 	sentinel, sentinelErr := node.LocalSentinel(c).State(ctx)
 	primary := sentinel.Recorded
 	hosts := append([]string{c.Host}, c.Others(c.Host)...)
-	infos := queryInfos(ctx, c, hosts, node.DefaultSections)
+	infos := queryInfos(ctx, c, hosts)
 	if slices.ContainsFunc(infos, topology.Info.IsBeingDumped) {
 		return node.Redis{}, errors.New("another backup is in progress")
 	} else if sentinelErr != nil {
@@ -207,9 +207,9 @@ func shouldAwaitReplica(primary topology.Info, guard int, hosts []string, infos 
 	return false
 }
 
-func queryInfos(ctx context.Context, c *config.Cluster, hosts []string, section node.Section) []topology.Info {
+func queryInfos(ctx context.Context, c *config.Cluster, hosts []string) []topology.Info {
 	return poll.All(hosts, func(host string) topology.Info {
-		info, _ := node.RedisAt(c, host).Info(ctx, section) // An unreachable Redis yields a zero Info.
+		info, _ := node.RedisAt(c, host).Info(ctx, node.DefaultSections) // An unreachable Redis yields a zero Info.
 		return info
 	})
 }

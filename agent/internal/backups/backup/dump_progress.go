@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 )
@@ -37,7 +36,7 @@ func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	if files.Exists(uploadFile) {
 		found.Percent = readPercent(uploadFile)
 	}
-	for _, info := range queryInfos(ctx, c, c.Peers, node.DefaultSections) {
+	for _, info := range queryInfos(ctx, c, c.Peers) {
 		found.Bytes = max(found.Bytes, info.UsedMemory)
 		if info.IsBeingDumped() {
 			found.Percent = max(byBytes, percentByKeys(info))
@@ -57,11 +56,8 @@ func percentByKeys(info topology.Info) int {
 
 // readPercent returns the progress in a file, or 0 if the dump runs in another pod.
 func readPercent(path string) int {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return 0
-	}
-	percent, _ := strconv.Atoi(string(text)) // 0 on failure
+	text, _ := os.ReadFile(path)
+	percent, _ := strconv.Atoi(string(text)) // 0 if either fails
 	return percent
 }
 

@@ -104,23 +104,12 @@ func (p *Player) load(ctx context.Context) error {
 	if err := p.helper.AwaitReady(ctx); err != nil {
 		return err
 	}
-	info, err := p.info(ctx)
+	info, err := p.helper.InfoMap(ctx, "replication").Result()
 	if err == nil {
-		p.ReplicationID = info["master_replid"]
-		p.Offset, err = strconv.ParseInt(info["master_repl_offset"], 10, 64)
+		p.ReplicationID = info["Replication"]["master_replid"]
+		p.Offset, err = strconv.ParseInt(info["Replication"]["master_repl_offset"], 10, 64)
 	}
 	return err
-}
-
-// info returns the fields of INFO.
-func (p *Player) info(ctx context.Context) (map[string]string, error) {
-	text, err := p.helper.Info(ctx, "stats", "replication", "commandstats").Result()
-	fields := map[string]string{}
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		fields[name] = value
-	}
-	return fields, err
 }
 
 // Apply replays the next commands of the stream.
@@ -157,8 +146,8 @@ func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error
 	if err != nil {
 		return Failures{}, p.helper.Failure("apply the writes", err)
 	}
-	count, err := strconv.Atoi(info["unexpected_error_replies"])
-	switch selects := info["cmdstat_select"]; {
+	count, err := strconv.Atoi(info["Stats"]["unexpected_error_replies"])
+	switch selects := info["Commandstats"]["cmdstat_select"]; {
 	case err != nil:
 		return Failures{}, fmt.Errorf("a helper Redis does not count failed commands: %w", err)
 	case selects != "" && !strings.HasSuffix(selects, ",failed_calls=0"):
@@ -178,16 +167,16 @@ func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error
 
 // awaitApplied waits until all commands are applied and returns the final INFO. It checks the applied offset, not the read
 // offset: during a background FLUSHALL or FLUSHDB, Redis 7.4 and later keep reading the stream without executing it.
-func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
+func (p *Player) awaitApplied(ctx context.Context) (map[string]map[string]string, error) {
 	end := strconv.FormatInt(p.Offset+p.written, 10)
 	for {
-		info, err := p.info(ctx)
-		switch {
+		info, err := p.helper.InfoMap(ctx, "stats", "replication", "commandstats").Result()
+		switch fields := info["Replication"]; {
 		case err != nil:
 			return nil, err
-		case info["master_link_status"] == "up" && info["slave_repl_offset"] == end:
+		case fields["master_link_status"] == "up" && fields["slave_repl_offset"] == end:
 			return info, nil
-		case info["master_link_status"] != "up" && info["master_link_down_since_seconds"] != "-1":
+		case fields["master_link_status"] != "up" && fields["master_link_down_since_seconds"] != "-1":
 			return nil, errors.New("it has closed the connection")
 		}
 		time.Sleep(poll.Fast)

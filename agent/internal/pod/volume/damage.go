@@ -141,27 +141,19 @@ func (v *Volume) ClearDamage() {
 	status.OfRedis.Update(func(s *status.Redis) { s.Damage = status.Damage{} })
 }
 
-// ModulesChanged reports whether the configured modules have changed since Redis failed to load the data. Another attempt may then
-// succeed, because a missing module causes the same errors as corrupt data.
-func (v *Volume) ModulesChanged() bool {
+// SettingsChanged reports whether another attempt to load the data may succeed. That is so if "databases" was too low and has
+// changed, or if the modules have, because a missing module causes the same errors as corrupt data.
+func (v *Volume) SettingsChanged() bool {
 	if v.damage == nil {
 		return false
+	}
+	if had := tooFewDatabases.FindStringSubmatch(v.damage.reason); had != nil {
+		if now, err := config.RedisSetting("databases"); err == nil && now != had[1] {
+			return true
+		}
 	}
 	now, err := config.RedisModules()
 	return err == nil && now != v.damage.modules
-}
-
-// DatabasesChanged reports whether Redis failed to load the data because "databases" was too low, and the setting has since changed.
-func (v *Volume) DatabasesChanged() bool {
-	if v.damage == nil {
-		return false
-	}
-	had := tooFewDatabases.FindStringSubmatch(v.damage.reason)
-	if had == nil {
-		return false
-	}
-	now, err := config.RedisSetting("databases")
-	return err == nil && now != had[1]
 }
 
 // Repair truncates the unreadable end of the AOF, once the operator has confirmed how many bytes will be lost. It saves a copy of

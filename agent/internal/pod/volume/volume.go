@@ -82,10 +82,12 @@ func MarkOutdated() error {
 	return nil
 }
 
-func globAOFDir(pattern string) []string {
-	found, _ := filepath.Glob(aofDir + "/" + pattern) // Only a malformed pattern is an error.
+func glob(pattern string) []string {
+	found, _ := filepath.Glob(pattern) // Only a malformed pattern is an error.
 	return found
 }
+
+func globAOFDir(pattern string) []string { return glob(aofDir + "/" + pattern) }
 
 // aofEntryFile returns the path of the AOF manifest, or else of the single AOF file used before Redis 7, or "" if neither exists.
 func aofEntryFile() string {
@@ -111,10 +113,7 @@ func AOFSize() int64 {
 }
 
 // RewrittenBytes returns how much a running rewrite of the AOF has written.
-func RewrittenBytes() int64 {
-	found, _ := filepath.Glob(config.DataDir + "temp-rewriteaof-*") // Only a malformed pattern is an error.
-	return files.Size(found...)
-}
+func RewrittenBytes() int64 { return files.Size(glob(config.DataDir + "temp-rewriteaof-*")...) }
 
 // HasEmptyAOF reports whether there is an AOF that is too small for a key. Redis creates one when it starts, even as a replica.
 func (v *Volume) HasEmptyAOF() bool {
@@ -166,8 +165,7 @@ func RemoveStaleFiles() error {
 		}
 	}
 	files.Discard(globAOFDir("temp-*")...)
-	left, _ := filepath.Glob(config.DataDir + "temp-*") // Only a malformed pattern is an error.
-	files.Discard(left...)
+	files.Discard(glob(config.DataDir + "temp-*")...)
 	return nil
 }
 

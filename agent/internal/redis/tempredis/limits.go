@@ -40,10 +40,7 @@ func (s *Server) abort(reason error) {
 
 // residentBytes returns the RSS of a process, or 0 if it has exited.
 func residentBytes(pid int) int64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
-	if err != nil {
-		return 0
-	}
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid)) // It is empty if the process has exited.
 	var all, resident int64
 	_, _ = fmt.Sscan(string(text), &all, &resident) // 0 on failure
 	return resident * int64(os.Getpagesize())
