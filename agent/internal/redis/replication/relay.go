@@ -29,21 +29,18 @@ const (
 
 // Upstream is the agent's replication connection to the source. The source is the external Redis server that this application
 // replicates from.
-type Upstream struct {
-	connection net.Conn
-	link       primaryLink
-}
+type Upstream struct{ link primaryLink }
 
 // Handshake authenticates and performs the replica handshake. valkeyVersion is the local Valkey's version, or "" for Redis.
 func Handshake(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
-	link := newPrimaryLink(connection, idleTimeout)
-	if err := link.handshake(handshakeOptions{
+	link, err := handshake(connection, idleTimeout, handshakeOptions{
 		user: user, password: password, port: config.StandbyPort, valkeyVersion: valkeyVersion,
 		options: []string{"capa", "eof", "capa", "psync2"},
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
-	return &Upstream{connection, link}, nil
+	return &Upstream{link}, nil
 }
 
 // IsErrorReply reports whether err is an error reply, as opposed to a connection failure.
@@ -153,7 +150,7 @@ type Relay struct {
 
 // Run relays until either side disconnects, and then closes the upstream connection.
 func (r *Relay) Run() error {
-	defer files.CloseQuietly(r.From.connection)
+	defer files.CloseQuietly(r.From.link.connection)
 	replica := timedConnection{r.To.connection, idleTimeout}
 	if _, err := io.WriteString(r.From.link.commands, resp.Encode(r.To.psync...)); err != nil {
 		return err
@@ -213,7 +210,7 @@ func (r *Relay) forwardFullSync(replica io.Writer) error {
 // forwardAcks forwards the local Redis's REPLCONF ACKs to the source. When the local Redis disconnects, forwardAcks closes the
 // connection to the source, which makes Run return an error.
 func (r *Relay) forwardAcks() {
-	defer files.CloseQuietly(r.From.connection)
+	defer files.CloseQuietly(r.From.link.connection)
 	for {
 		words, err := resp.ReadWords(r.To.commands, maxWords, maxWordBytes)
 		if err != nil {

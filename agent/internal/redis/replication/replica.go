@@ -54,14 +54,9 @@ func fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer
 
 // primaryLink is the replica's end of a replication connection.
 type primaryLink struct {
-	commands io.Writer
-	replies  *bufio.Reader
-}
-
-// newPrimaryLink returns a link whose reads and writes time out after limit.
-func newPrimaryLink(connection net.Conn, limit time.Duration) primaryLink {
-	timed := timedConnection{connection, limit}
-	return primaryLink{timed, bufio.NewReaderSize(timed, bufferBytes)}
+	connection net.Conn
+	commands   io.Writer
+	replies    *bufio.Reader
 }
 
 // handshakeOptions holds the parameters of the replica handshake.
@@ -72,8 +67,10 @@ type handshakeOptions struct {
 	valkeyVersion  string
 }
 
-// handshake sends AUTH and REPLCONF.
-func (l primaryLink) handshake(g handshakeOptions) error {
+// handshake sends AUTH and REPLCONF, and returns a link whose reads and writes time out after limit.
+func handshake(connection net.Conn, limit time.Duration, g handshakeOptions) (primaryLink, error) {
+	timed := timedConnection{connection, limit}
+	l := primaryLink{connection, timed, bufio.NewReaderSize(timed, bufferBytes)}
 	var commands [][]string
 	if g.user != "" {
 		commands = append(commands, []string{"AUTH", g.user, g.password})
@@ -86,17 +83,17 @@ func (l primaryLink) handshake(g handshakeOptions) error {
 	)
 	for _, words := range commands {
 		if _, err := l.query(words...); err != nil {
-			return err
+			return l, err
 		}
 	}
 	if g.valkeyVersion != "" {
 		// Without REPLCONF version, Valkey 9 sends the RDB format of Valkey 7, which cannot encode all values. An error reply is
 		// harmless: a server that does not know this option always sends its own format.
 		if _, err := l.query("REPLCONF", "version", g.valkeyVersion); err != nil && !IsErrorReply(err) {
-			return err
+			return l, err
 		}
 	}
-	return nil
+	return l, nil
 }
 
 // markerPrefix introduces a diskless transfer, which ends with an EOF marker instead of having a known size.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"strconv"
 	"strings"
 	"time"
@@ -17,9 +16,8 @@ import (
 
 // Stream is a replication link that reads commands from a given offset, without a full sync.
 type Stream struct {
-	ReplID     string // replication ID from the +CONTINUE reply
-	connection net.Conn
-	link       primaryLink
+	ReplID string // replication ID from the +CONTINUE reply
+	link   primaryLink
 }
 
 // Continue requests a partial resync that starts after offset.
@@ -67,12 +65,12 @@ func open(ctx context.Context, from node.Redis, limit time.Duration, options han
 	if err != nil {
 		return nil, err
 	}
-	s := &Stream{connection: connection, link: newPrimaryLink(connection, limit)}
-	if err := s.link.handshake(options); err != nil {
-		files.CloseQuietly(s)
+	link, err := handshake(connection, limit, options)
+	if err != nil {
+		files.CloseQuietly(connection)
 		return nil, err
 	}
-	return s, nil
+	return &Stream{link: link}, nil
 }
 
 // ReadWithin reads the available bytes, waiting up to limit. The stream remains usable after a timeout.
@@ -80,10 +78,10 @@ func (s *Stream) ReadWithin(block []byte, limit time.Duration) (int, error) {
 	if s.link.replies.Buffered() > 0 {
 		return s.link.replies.Read(block)
 	}
-	if err := s.connection.SetReadDeadline(time.Now().Add(limit)); err != nil {
+	if err := s.link.connection.SetReadDeadline(time.Now().Add(limit)); err != nil {
 		return 0, err
 	}
-	return s.connection.Read(block)
+	return s.link.connection.Read(block)
 }
 
 // Read implements io.Reader with the stream's default timeout.
@@ -96,4 +94,4 @@ func (s *Stream) Acknowledge(offset int64) error {
 }
 
 // Close may be called while another goroutine reads.
-func (s *Stream) Close() error { return s.connection.Close() }
+func (s *Stream) Close() error { return s.link.connection.Close() }
