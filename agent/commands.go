@@ -80,7 +80,7 @@ with the result. The backup may be encrypted with any key in BACKUP_KEYS, and co
 DNS.`, asService(hostsync.Run)},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
 it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
-disruption budget and the partition of the StatefulSet.`, asService(runKubernetesControllers)},
+partition of the StatefulSet and applies the options memory and cpu.`, asService(runKubernetesControllers)},
 	{"show-refresh", "", `Prints as JSON the state of a refresh. Needs trust.`, withCluster(showRefresh)},
 	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever blocks it, and prints its name.
 "resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
