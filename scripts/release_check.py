@@ -33,10 +33,7 @@ PARTS: Mapping[str, tuple[str, ...]] = {
     "workloads": ("bench-workloads",),
     # Tests of volumes at every level, which the groups therefore leave out.
     "volumes": ("long", "ARGS=-m '' -k volume {pytest}"),
-    **{
-        group: ("long", f"GROUP={group}", "ARGS=-k 'not volume' {pytest}")
-        for group in GROUPS
-    },
+    **{group: ("long", f"GROUP={group}", "ARGS=-k 'not volume' {pytest}") for group in GROUPS},
     **{f"faults-{n}": ("chaos-matrix", f"ARGS=--units {n} --runs 1") for n in (1, 2, 3, 5)},
     "soak-mixed": ("soak-mixed", "SEED={seed}", "ARGS=--seconds 1800"),
     "soak-quorum": ("soak-quorum", "SEED={seed}", "ARGS=--seconds 1800"),
