@@ -36,12 +36,11 @@ func grantUser(ctx context.Context, redis node.Redis, name string) error {
 
 // rulesOf returns the ACL rules that copy the state, the passwords and the commands of a user. It fails if there is no such user.
 func rulesOf(ctx context.Context, redis node.Redis, name string) ([]string, error) {
-	replies, err := redis.Query(ctx, node.Command{"ACL", "GETUSER", name})
+	fields, err := node.Ask[[]any](ctx, redis.Server, node.Command{"ACL", "GETUSER", name})
 	if err != nil {
 		return nil, err
 	}
 	rules := []string{"reset"}
-	fields, _ := replies[0].([]any)
 	for pair := range slices.Chunk(fields, 2) {
 		values, _ := pair[len(pair)-1].([]any)
 		for _, each := range values {
@@ -58,11 +57,10 @@ func rulesOf(ctx context.Context, redis node.Redis, name string) ([]string, erro
 // generationUsers lists the replication ACL users that failover-quorum has created on a Redis server. The server gets a new user
 // each time it wins an election.
 func generationUsers(ctx context.Context, redis node.Redis) (names []string, err error) {
-	replies, err := redis.Query(ctx, node.Command{"ACL", "USERS"})
+	all, err := node.Ask[[]any](ctx, redis.Server, node.Command{"ACL", "USERS"})
 	if err != nil {
 		return nil, err
 	}
-	all, _ := replies[0].([]any)
 	for _, each := range all {
 		if name, _ := each.(string); strings.HasPrefix(name, config.GenerationUserPrefix) {
 			names = append(names, name)

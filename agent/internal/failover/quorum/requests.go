@@ -47,12 +47,11 @@ func call(ctx context.Context, c *config.Cluster, host string, action verb, r re
 	if action != verbVote {
 		relaxed.Limits.ReplyTimeout *= storeTimeoutFactor
 	}
-	replies, err := node.AgentAt(&relaxed, host).Query(ctx, node.Command{string(action), string(payload)})
+	text, err := node.Ask[string](ctx, node.AgentAt(&relaxed, host), node.Command{string(action), string(payload)})
 	if err != nil {
 		return Response{}, fmt.Errorf("%s to the agent of %s: %w", action, config.ShortName(host), errors.Unwrap(err))
 	}
 	var response Response
-	text, _ := replies[0].(string)
 	if err := json.Unmarshal([]byte(text), &response); err != nil {
 		return Response{}, fmt.Errorf("%s to the agent of %s: %w", action, config.ShortName(host), err)
 	} else if response.Vote.Host != host {

@@ -56,7 +56,7 @@ func (k *controller) narrow(ctx context.Context, api *kube.Client, service *kube
 	} else {
 		slog.Info("primary Service: it selects the new primary by name", "pod", pod)
 	}
-	k.requestRestore() // A request that has timed out may still have been applied.
+	k.restores.Send() // A request that has timed out may still have been applied.
 }
 
 // onlyPrimaryService returns the application's Service, or an error if clients can reach the primary through anything that would
@@ -76,23 +76,13 @@ func onlyPrimaryService(app string, services []kube.Service, primary labels) (ow
 	return own, nil
 }
 
-func (k *controller) requestRestore() {
-	select {
-	case k.restores <- struct{}{}:
-	default:
-	}
-}
-
 // keepRestored restores a narrowed selector, whichever agent has narrowed it. It has its own loop, so that it needs neither a known
 // primary nor the labels, and so that the admission webhook does not delay those.
 func keepRestored(ctx context.Context, c *config.Cluster, requests <-chan struct{}) {
 	var failures errlog.Log
 	for ctx.Err() == nil {
 		failures.Record(restoreIfNarrowed(ctx, c), "primary Service: its selector cannot be checked or restored; trying again")
-		select {
-		case <-requests:
-		case <-time.After(poll.Aligned(resyncInterval)):
-		}
+		poll.Wait(requests, poll.Aligned(resyncInterval))
 	}
 }
 

@@ -58,11 +58,11 @@ type controller struct {
 	failingSince time.Time // when reconciling started to fail; zero after a success
 	failures     errlog.Log
 
-	isPublic    bool            // at the last reconcile that read the Service
-	hasReplicas bool            // likewise
-	hasExternal bool            // likewise
-	downPrimary string          // the last primary that the local Sentinel reported as down, until it is a healthy primary again
-	restores    chan<- struct{} // wakes keepRestored
+	isPublic    bool        // at the last reconcile that read the Service
+	hasReplicas bool        // likewise
+	hasExternal bool        // likewise
+	downPrimary string      // the last primary that the local Sentinel reported as down, until it is a healthy primary again
+	restores    poll.Signal // wakes keepRestored
 
 	isStuck      bool // the last reconcile has not routed the Service to a new primary
 	hasOwnSecond bool // APP-primary was the application's own at the last reconcile that read the Services
@@ -78,7 +78,7 @@ func Run(ctx context.Context, cluster *config.Cluster, standingOf StandingOf, wr
 	stopped := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	restores := make(chan struct{}, 1)
+	restores := make(poll.Signal, 1)
 	go keepRestored(ctx, cluster, restores)
 	go (&controller{cluster: cluster, standingOf: standingOf, write: write, restores: restores}).run(ctx)
 	<-stopped
@@ -259,7 +259,7 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	k.hasOwnSecond = services[c.App+"-primary"].Spec.Selector[kube.NameLabel] == c.App
 	for _, name := range []string{c.App, c.App + "-primary"} {
 		if found, exists := services[name]; name == c.App && found.Spec.Selector[kube.PodNameLabel] == pod.Metadata.Name {
-			k.requestRestore()
+			k.restores.Send()
 		} else if (exists || name == c.App) && !selectsByRole(found) {
 			if err := selectByRole(ctx, api, c, name); err != nil {
 				return err
