@@ -13,7 +13,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -92,17 +91,12 @@ func (k *Client) do(ctx context.Context, method, path string, body, reply any) e
 			return err
 		}
 	}
+	request, err := http.NewRequestWithContext(ctx, method, k.url, &text)
+	if err != nil {
+		return err
+	}
 	// Relative paths are namespaced; absolute paths are not.
-	base, err := url.Parse(k.url)
-	if err != nil {
-		return err
-	}
-	target, err := base.Parse(path)
-	if err != nil {
-		return err
-	}
-	request, err := http.NewRequestWithContext(ctx, method, target.String(), &text)
-	if err != nil {
+	if request.URL, err = request.URL.Parse(path); err != nil {
 		return err
 	}
 	request.Header.Set("Authorization", "Bearer "+k.token)

@@ -76,14 +76,9 @@ func (n Node) Takes(spec PodSpec) bool {
 
 // The methods below require "juju trust".
 
-// Nodes returns the nodes of the cluster.
-func (k *Client) Nodes(ctx context.Context) ([]Node, error) {
-	return items[Node](ctx, k, "/api/v1/nodes")
-}
-
 // PodsOn returns the pods of all namespaces on a node.
 func (k *Client) PodsOn(ctx context.Context, node string) ([]Pod, error) {
-	return items[Pod](ctx, k, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+node))
+	return List[Pod](ctx, k, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+node))
 }
 
 // VolumeAffinity returns the selector of the nodes that can mount a claim's volume. It is nil if all can, or none is bound.

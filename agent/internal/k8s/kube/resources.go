@@ -88,12 +88,9 @@ type Condition struct {
 // Conditions is the list in an object's status.
 type Conditions []Condition
 
-// Find returns the condition with this type and status, or nil.
-func (c Conditions) Find(kind, status string) *Condition {
-	if found, exists := first(c, func(each Condition) bool { return each.Type == kind && each.Status == status }); exists {
-		return &found
-	}
-	return nil
+// Find returns the condition with this type and status, or the zero value.
+func (c Conditions) Find(kind, status string) (found Condition, exists bool) {
+	return first(c, func(each Condition) bool { return each.Type == kind && each.Status == status })
 }
 
 // Quota is a ResourceQuota.
@@ -143,19 +140,9 @@ type LimitRange struct {
 
 // The methods below require "juju trust".
 
-// Quotas returns the ResourceQuotas of the namespace.
-func (k *Client) Quotas(ctx context.Context) ([]Quota, error) {
-	return items[Quota](ctx, k, "resourcequotas")
-}
-
-// LimitRanges returns the LimitRanges of the namespace.
-func (k *Client) LimitRanges(ctx context.Context) ([]LimitRange, error) {
-	return items[LimitRange](ctx, k, "limitranges")
-}
-
 // WhyNotCreated returns the cause of the StatefulSet's latest failure to create a pod, or "" if no event has one.
 func (k *Client) WhyNotCreated(ctx context.Context, set StatefulSet, pod string) (cause string, err error) {
-	events, err := items[struct {
+	events, err := List[struct {
 		InvolvedObject struct{ UID string }
 		LastTimestamp  time.Time
 		Message        string

@@ -14,12 +14,7 @@ type Service struct {
 
 func (s Service) name() string { return s.Metadata.Name }
 
-// AllServices returns all Services in the namespace, sorted by name.
-func (k *Client) AllServices(ctx context.Context) ([]Service, error) {
-	return items[Service](ctx, k, "services")
-}
-
 // ServicesByName returns the Services of the application.
 func (k *Client) ServicesByName(ctx context.Context) (map[string]Service, error) {
-	return byName(items[Service](ctx, k, k.ofApp("services")))
+	return byName(List[Service](ctx, k, k.ofApp("services")))
 }

@@ -137,10 +137,8 @@ func (p Pod) IsReady(container string) bool { return p.statusOf(container).Ready
 
 // WhyUnschedulable returns the scheduler's message if it has found no node for the pod, or "".
 func (p Pod) WhyUnschedulable() string {
-	if found := p.Status.Conditions.Find("PodScheduled", "False"); found != nil {
-		return found.Message
-	}
-	return ""
+	found, _ := p.Status.Conditions.Find("PodScheduled", "False")
+	return found.Message
 }
 
 // Revision returns the StatefulSet revision that the pod was created from.
@@ -197,7 +195,7 @@ func (s StatefulSet) IsUpdating() bool {
 
 // Pods returns the pods of the application.
 func (k *Client) Pods(ctx context.Context) ([]Pod, error) {
-	return items[Pod](ctx, k, k.ofApp("pods"))
+	return List[Pod](ctx, k, k.ofApp("pods"))
 }
 
 // PodsByName is like Pods, but returns a map.
@@ -206,11 +204,8 @@ func (k *Client) PodsByName(ctx context.Context) (map[string]Pod, error) { retur
 // PodsNamed returns those of the named pods that exist, by name.
 func (k *Client) PodsNamed(ctx context.Context, names []string) (map[string]Pod, error) {
 	selector := PodNameLabel + " in (" + strings.Join(names, ",") + ")"
-	return byName(items[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(selector)))
+	return byName(List[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(selector)))
 }
-
-// PodsOfModel returns the pods of all applications in the namespace.
-func (k *Client) PodsOfModel(ctx context.Context) ([]Pod, error) { return items[Pod](ctx, k, "pods") }
 
 // ExpirePod gives a pod a deadline that has passed. The kubelet then stops the pod, and the StatefulSet recreates it. It fails if
 // the pod has changed since it was read. The pod gets its full grace period, which only a deletion can shorten.
@@ -277,7 +272,8 @@ func (k *Client) inGroup(group string) *Client {
 	return &other
 }
 
-func items[T any](ctx context.Context, k *Client, path string) ([]T, error) {
+// List returns the objects at a path such as "services". Only pods and Services can be listed without "juju trust".
+func List[T any](ctx context.Context, k *Client, path string) ([]T, error) {
 	var found struct{ Items []T }
 	err := k.do(ctx, "GET", path, nil, &found)
 	return found.Items, err

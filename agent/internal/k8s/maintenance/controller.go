@@ -136,7 +136,7 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 	}
 	nodes := nodesOf(pods)
 	if len(nodes) > 1 && !isSpread(nodes) {
-		pods, err = k.api.PodsOfModel(ctx)
+		pods, err = kube.List[kube.Pod](ctx, k.api, "pods")
 		k.failures.Record(err, "nodes: the pods of the model cannot be listed; trying again")
 	}
 	if err == nil {

@@ -14,11 +14,11 @@ import (
 
 // whyTooLarge returns why Kubernetes would not run the pods with the settings, or nil.
 func (r resizer) whyTooLarge(ctx context.Context, members []probe.Member, settings []sizing.Setting) (*sizing.Resize, error) {
-	quotas, err := r.API.Quotas(ctx)
+	quotas, err := kube.List[kube.Quota](ctx, r.API, "resourcequotas")
 	if err != nil {
 		return nil, err
 	}
-	ranges, err := r.API.LimitRanges(ctx)
+	ranges, err := kube.List[kube.LimitRange](ctx, r.API, "limitranges")
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (c change) exceededRange(ranges []kube.LimitRange, members []probe.Member) 
 // whyNoNode replaces the pods in thought, in the order of the rollout, and reports if one finds no node with enough unrequested
 // memory and CPU. It ignores affinities between pods.
 func (r resizer) whyNoNode(ctx context.Context, members []probe.Member, changes []change) (*sizing.Resize, error) {
-	nodes, err := r.API.Nodes(ctx)
+	nodes, err := kube.List[kube.Node](ctx, r.API, "/api/v1/nodes")
 	if kube.IsRBACDenied(err) {
 		return nil, nil // The trust ends at the namespace.
 	} else if err != nil {

@@ -29,7 +29,7 @@ func (k *controller) prepareNarrowing(ctx context.Context) error {
 	if p.pods[pod].Metadata.Labels[kube.PodNameLabel] != pod {
 		return fmt.Errorf("the pod %s has no label with its name", pod)
 	}
-	services, err := p.api.AllServices(ctx)
+	services, err := kube.List[kube.Service](ctx, p.api, "services")
 	if err != nil {
 		return err
 	}

@@ -69,8 +69,8 @@ func checkMayLeaveReads(pods map[string]kube.Pod, name string) error {
 		return errors.New("it is not labelled as a replica")
 	}
 	for other, pod := range pods {
-		isReady := pod.Status.Conditions.Find("Ready", "True") != nil && !pod.IsTerminating()
-		if other != name && pod.Metadata.Labels[roleLabel] == replicaRole && isReady {
+		_, isReady := pod.Status.Conditions.Find("Ready", "True")
+		if other != name && pod.Metadata.Labels[roleLabel] == replicaRole && isReady && !pod.IsTerminating() {
 			return nil
 		}
 	}
