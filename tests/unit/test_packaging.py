@@ -15,6 +15,8 @@ from charmcraft import charm_builder, const, parts
 from charmcraft.models.metadata import CharmMetadataLegacy
 from charmcraft.models.project import PlatformCharm
 
+from actions import handling
+
 ROOT = Path(__file__).parents[2]
 
 
@@ -68,6 +70,11 @@ def test_charmcraft_reads_options_and_actions(project: PlatformCharm):
         "get-initial-admin-password",
         "get-sentinel-password",
     }
+
+
+def test_each_action_has_one_handler():
+    actions = yaml.safe_load((ROOT / "actions.yaml").read_text())
+    assert sorted([*handling.ON_LEADER, *handling.ON_ANY_UNIT]) == sorted(actions)
 
 
 def test_actions_reject_unknown_parameters():
