@@ -109,7 +109,7 @@ func (l logger) Handle(_ context.Context, record slog.Record) error {
 
 // A real goroutine would make histories random, a real lock would block them, and the real clock would hide timeouts.
 func TestSimulatedPackagesUseOnlyTheSeam(t *testing.T) {
-	bypass := regexp.MustCompile(`(?m)\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|New\w+)\(|\bsync\.[A-Z]|^\s*(go|select) `)
+	bypass := regexp.MustCompile(`(?m)\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|New\w+)\(|\bpoll\.Wait\(|\bsync\.[A-Z]|^\s*(go|select) `)
 	for _, name := range []string{
 		"failover/handover/*", "failover/shutdown/*", "failover/quorum/*", "failover/promotion/*",
 		"supervisor/apply", "supervisor/aof_replace", "supervisor/candidacy", "supervisor/sentinel_timer",
