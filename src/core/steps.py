@@ -10,7 +10,6 @@ from core.values.base import Value
 
 
 class Step(Value):
-    leader_only = False
     aborts_plan = False
     """Whether to skip the remaining steps if this step fails."""
     is_awaited = False
@@ -19,6 +18,10 @@ class Step(Value):
     needs_next_pass = False
     """Whether the reconcile loop must run again after this step, even if the hook is out of time.
     Set if the start of Redis waits for the step, or if its result is kept only in memory."""
+
+
+class LeaderStep(Step):
+    """A step that only the leader may plan."""
 
 
 class Requeue(Step):
@@ -34,10 +37,9 @@ LOCAL_REASONS = frozenset(
 and triggers a hook early if they recover."""
 
 
-class SetAppData(Step):
+class SetAppData(LeaderStep):
     """Set a key in the peer application databag; an empty value removes it."""
 
-    leader_only = True
     key: str
     text: str
 
@@ -128,16 +130,14 @@ class SetSentinel(Step):
     value: str
 
 
-class SetQuorum(Step):
-    leader_only = True
+class SetQuorum(LeaderStep):
     host: str
     quorum: int
 
 
-class ResetSentinel(Step):
+class ResetSentinel(LeaderStep):
     """Run SENTINEL RESET to forget removed nodes, then wait until live nodes are rediscovered."""
 
-    leader_only = True
     host: str
     replicas: int
     others: int
@@ -150,10 +150,9 @@ class Handover(Step):
     targets: tuple[str, ...]
 
 
-class AllowPromotion(Step):
+class AllowPromotion(LeaderStep):
     """As a last resort, let Sentinel promote the best of ``hosts``, though it has not synced."""
 
-    leader_only = True
     hosts: tuple[str, ...]
 
 
@@ -183,10 +182,8 @@ class PublishUnitData(Step):
         return f"{type(self).__name__}({self.endpoint}:{self.relation}, {keys})"
 
 
-class PublishAppData(PublishUnitData):
+class PublishAppData(PublishUnitData, LeaderStep):
     """Update this application's databag in a relation."""
-
-    leader_only = True
 
 
 class _Databags(Value, kw_only=True):

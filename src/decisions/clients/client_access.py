@@ -18,7 +18,7 @@ import messages
 from core.acl_policy import acl, acl_rules
 from core.acl_policy.acl import ADMIN_ALIAS, AnonymousAccess, Credentials, User, is_valkey_user
 from core.state import ClusterState
-from core.steps import Step
+from core.steps import LeaderStep, Step
 from core.values import valkey_interface
 from core.values.base import replace
 from decisions.clients import primary_service, redis_clients, valkey_clients
@@ -29,9 +29,7 @@ from decisions.security import password_rotation
 from decisions.security.password_rotation import ChangeRelationUsers, RenewPasswords
 
 
-class RevokeSecret(Step):
-    leader_only = True
-
+class RevokeSecret(LeaderStep):
     label: str
 
 

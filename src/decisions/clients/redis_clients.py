@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import SetAppData, Step, publish_app_data, publish_unit_data
+from core.steps import LeaderStep, SetAppData, Step, publish_app_data, publish_unit_data
 from core.values import redis_interface
 from core.values.redis_interface import Client
 from decisions.clients import exposure_gate, primary_service
@@ -17,9 +17,7 @@ from decisions.health import primary_of
 from decisions.security import password_rotation, plain_port, tls_rollout
 
 
-class ShareCredentials(Step):
-    leader_only = True
-
+class ShareCredentials(LeaderStep):
     relation: int
     user: str
     version: int

@@ -10,7 +10,7 @@ import messages
 from core.acl_policy import acl, acl_rules
 from core.acl_policy.acl import User, digest, is_valkey_user
 from core.state import ClusterState
-from core.steps import Step
+from core.steps import LeaderStep
 from core.values import valkey_interface
 from core.values.base import Value, replace
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
@@ -20,11 +20,10 @@ from decisions.health import primary_of
 from decisions.security import password_rotation, plain_port, tls_rollout
 
 
-class Reply(Step):
+class Reply(LeaderStep):
     """Replace the published responses of a ``valkey-client`` relation."""
 
     is_awaited = True
-    leader_only = True
 
     relation: int
     answers: tuple[Answer, ...]

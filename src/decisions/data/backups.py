@@ -14,7 +14,7 @@ import constants as c
 import messages
 from core.parsers import schedule
 from core.state import ClusterState
-from core.steps import Step, WriteFiles
+from core.steps import LeaderStep, Step, WriteFiles
 from core.values.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
 from core.values.base import Hidden, replace
 from decisions.cluster import bootstrap
@@ -30,8 +30,7 @@ _SOURCE_PAUSE_S = 30
 """Retry interval while no Redis is available to back up."""
 
 
-class StartBackup(Step):
-    leader_only = True
+class StartBackup(LeaderStep):
     work: Work = Work.BACKUP
     due_s: float = 0.0
     """Unix time at which the backup became due. The job does nothing if the object store already
@@ -59,14 +58,12 @@ class RemoveFile(Step):
     path: str
 
 
-class StartArchiver(Step):
-    leader_only = True
+class StartArchiver(LeaderStep):
+    pass
 
 
-class UpdateArchiver(Step):
+class UpdateArchiver(LeaderStep):
     """Send new credentials and keys to the running archiver, without losing buffered writes."""
-
-    leader_only = True
 
 
 class StopArchiver(Step):
@@ -77,10 +74,8 @@ class LogArchiver(Step):
     """Forward the archiver's log to Juju."""
 
 
-class StartLagMetric(Step):
+class StartLagMetric(LeaderStep):
     """Initialise the continuous backup lag metric, so that lag shows even if no upload works."""
-
-    leader_only = True
 
 
 class SetAlarm(Step):

@@ -13,7 +13,7 @@ import constants as c
 import messages
 from core.parsers import schedule
 from core.state import ClusterState
-from core.steps import SetAppData, Step
+from core.steps import LeaderStep, SetAppData, Step
 from core.values.backups import RETRY_S
 from core.values.base import Hidden
 from core.values.restore_tests import RestoreTest
@@ -21,8 +21,7 @@ from decisions.sizes import disk_space
 from decisions.upgrades import upgrade
 
 
-class StartRestoreTest(Step):
-    leader_only = True
+class StartRestoreTest(LeaderStep):
     reserved_bytes: int
     """The disk space that the test must leave free for Redis."""
 

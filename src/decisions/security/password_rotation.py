@@ -30,58 +30,47 @@ import messages
 from core.acl_policy import acl, module_rules
 from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, CertificateSeeds, Credentials, User
 from core.state import ClusterState
-from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.steps import LeaderStep, Requeue, SetAppData, SetUnitData, Step
 from core.values.base import Hidden, replace
 from core.values.nodes import Logins
 from decisions.security import tls_rollout
 from errors import ErrorKind
 
 
-class CreateCredentials(Step):
-    leader_only = True
+class CreateCredentials(LeaderStep):
+    pass
 
 
-class ChangeSecret(Step):
-    leader_only = True
-
+class ChangeSecret(LeaderStep):
     credentials: Hidden[Credentials]
 
 
-class RenewPasswords(Step):
+class RenewPasswords(LeaderStep):
     """Start a password rotation for these users. No other rotation may be in progress."""
-
-    leader_only = True
 
     users: tuple[str, ...]
 
 
-class RevokePasswords(Step):
+class RevokePasswords(LeaderStep):
     """Replace all passwords of a relation user at once, also on the nodes that answer."""
-
-    leader_only = True
 
     user: str
 
 
-class RenewCertificate(Step):
+class RenewCertificate(LeaderStep):
     """Start replacing the units' client certificate. No rotation may be in progress."""
 
-    leader_only = True
 
-
-class ChangeRelationUsers(Step):
-    leader_only = True
-
+class ChangeRelationUsers(LeaderStep):
     new: tuple[User, ...] = ()
     gone: tuple[str, ...] = ()
     anonymous: AnonymousAccess | None = None
     """The new setting for anonymous access, or None to keep the current setting."""
 
 
-class CreateUsersOnPeers(Step):
+class CreateUsersOnPeers(LeaderStep):
     """Create users on other units' nodes without waiting for those units' hooks."""
 
-    leader_only = True
     aborts_plan = True
 
     users: tuple[str, ...]

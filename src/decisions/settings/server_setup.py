@@ -12,7 +12,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.steps import LeaderStep, Requeue, SetAppData, SetUnitData, Step
 from core.values.base import Hidden, replace
 from core.values.guarantees import violated
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
@@ -22,10 +22,9 @@ from decisions.settings.pending_restart import exits_on_errors
 from decisions.upgrades import upgrade, versions
 
 
-class CheckSetup(Step):
+class CheckSetup(LeaderStep):
     """Validate ``modules`` and ``redis-conf`` by starting a temporary Redis."""
 
-    leader_only = True
     needs_next_pass = True
     inputs: Hidden[tuple[object, ...]]
     """The state values that the validation depends on. If any changes, validation runs again."""

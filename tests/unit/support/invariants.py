@@ -16,6 +16,7 @@ from core.steps import (
     AllowEmptyPrimary,
     AllowPromotion,
     Handover,
+    LeaderStep,
     ResetSentinel,
     SentinelFailover,
     SetQuorum,
@@ -39,7 +40,7 @@ def check(state: ClusterState, steps: tuple[Step, ...]) -> None:
 def leader_only(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """Only the leader runs leader-only steps."""
     if not state.is_leader:
-        yield from (f"leader-only step on a non-leader: {s}" for s in steps if s.leader_only)
+        yield from (f"{s} on a non-leader" for s in steps if isinstance(s, LeaderStep))
 
 
 def no_forced_failover_from_live_primary(
