@@ -67,11 +67,12 @@ type fullSyncError struct{ error }
 // the format requires a full sync, which makes the source fork. So the format is checked only if the source's version is not
 // known to be compatible.
 func checkReplication(ctx context.Context, c *config.Cluster, source remote, sender string) error {
-	upstream, end, err := connectUpstream(ctx, c, sender)
+	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	defer cancel()
+	upstream, err := connectUpstream(ctx, c, sender)
 	if err != nil {
 		return err
 	}
-	defer end()
 	if supports(c, source.info) {
 		return explainSync(upstream.CheckPermission())
 	}
@@ -125,23 +126,15 @@ func warningAbout(source remote, own topology.Info) string {
 	return strings.Join(warnings, "; ")
 }
 
-// connectUpstream connects to the source as a replica. Calling end or cancelling ctx closes the connection.
-func connectUpstream(ctx context.Context, c *config.Cluster, address string) (upstream *replication.Upstream, end func(), err error) {
+// connectUpstream connects to the source as a replica. The caller must cancel ctx to close the connection, also after an error.
+func connectUpstream(ctx context.Context, c *config.Cluster, address string) (*replication.Upstream, error) {
 	connection, err := dial(ctx, c.Source, address)
 	if err != nil {
-		return nil, nil, explain(err)
+		return nil, explain(err)
 	}
-	stop := context.AfterFunc(ctx, func() { files.CloseQuietly(connection) })
-	end = func() {
-		stop()
-		files.CloseQuietly(connection)
-	}
-	upstream, err = replication.Handshake(connection, c.Source.User, c.Source.Password, rdb.Server(c.Server).ValkeyVersion())
-	if err != nil {
-		end()
-		return nil, nil, explainSync(err)
-	}
-	return upstream, end, nil
+	context.AfterFunc(ctx, func() { files.CloseQuietly(connection) })
+	upstream, err := replication.Handshake(connection, c.Source.User, c.Source.Password, rdb.Server(c.Server).ValkeyVersion())
+	return upstream, explainSync(err)
 }
 
 var isBusy = regexp.MustCompile(`\b(NOMASTERLINK|LOADING|BUSY)\b`)

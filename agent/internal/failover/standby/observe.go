@@ -81,8 +81,6 @@ func (f *Controller) check(ctx context.Context, c *config.Cluster, report *Repor
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
-		defer cancel()
 		if f.sampleErr = checkReplication(ctx, c, source, sender); f.sampleErr == nil || errors.As(f.sampleErr, new(fullSyncError)) {
 			f.sampledKey = subject
 		}

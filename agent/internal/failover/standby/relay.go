@@ -161,7 +161,7 @@ func (f *Controller) open(ctx context.Context, c *config.Cluster, end context.Ca
 	if err != nil {
 		return nil, err
 	}
-	upstream, _, err := connectUpstream(ctx, c, address) // Cancelling ctx closes this connection.
+	upstream, err := connectUpstream(ctx, c, address) // Cancelling ctx closes this connection.
 	if err != nil {
 		return nil, err
 	}
