@@ -52,10 +52,7 @@ func PodOf(host string) string {
 // PodOrdinal returns the number at the end of the pod's name, or 0 if there is none.
 func PodOrdinal(host string) int {
 	name := PodOf(host)
-	number, err := strconv.Atoi(name[strings.LastIndex(name, "-")+1:])
-	if err != nil {
-		return 0
-	}
+	number, _ := strconv.Atoi(name[strings.LastIndex(name, "-")+1:]) // It is 0 after a syntax error.
 	return number
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Flag is a Sentinel instance flag, such as s_down.
-type Flag string
+type Flag = string
 
 const (
 	flagPrimary      Flag = "master"
@@ -67,7 +67,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 		Host:              host,
 		Advertised:        advertised,
 		Recorded:          primary["ip"],
-		Flags:             parseFlags(primary["flags"]),
+		Flags:             strings.Split(primary["flags"], ","),
 		Epoch:             primary.number("config-epoch"),
 		PongAgeMS:         primary.number("last-ok-ping-reply"),
 		SilentMS:          primary.number("last-ping-sent"),
@@ -102,7 +102,7 @@ func ParseKnownNodes(reply any) (nodes []KnownNode) {
 		known := KnownNode{
 			Host:       f["ip"],
 			Priority:   f.number("slave-priority"),
-			Flags:      parseFlags(f["flags"]),
+			Flags:      strings.Split(f["flags"], ","),
 			HasLink:    f["master-link-status"] == "ok",
 			Offset:     f.number("slave-repl-offset"),
 			InfoAgeMS:  f.number("info-refresh"),
@@ -118,13 +118,6 @@ func ParseKnownNodes(reply any) (nodes []KnownNode) {
 		nodes = append(nodes, known)
 	}
 	return nodes
-}
-
-func parseFlags(text string) (flags []Flag) {
-	for flag := range strings.SplitSeq(text, ",") {
-		flags = append(flags, Flag(flag))
-	}
-	return flags
 }
 
 // ReportsDown reports whether this Sentinel reports the primary as sdown.

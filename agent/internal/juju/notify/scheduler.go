@@ -87,7 +87,7 @@ func (w *scheduler) scheduleForHook(ctx context.Context, m message, now time.Tim
 	pause := 2 * time.Second
 	w.units, w.isFallback = 0, m.verb == verbOnceHealthy && (w.isFallback || w.due.IsZero())
 	if m.verb == verbOnceHealthy {
-		// Start polling this pod's health, so that checkPod can notify the charm of a change. Polling can miss a change that
+		// Start polling this pod's health, so that notePod can notify the charm of a change. Polling can miss a change that
 		// has already happened, so also schedule a fallback notice.
 		w.units = int(m.number)
 		w.baseline = observePod(ctx, w.units).summary
@@ -130,13 +130,6 @@ func laterOf(a, b time.Time) time.Time {
 		return a
 	}
 	return b
-}
-
-// checkPod polls the local Redis and Sentinel while a verbOnceHealthy request is pending.
-func (w *scheduler) checkPod(ctx context.Context) {
-	if w.units > 0 {
-		w.notePod(observePod(ctx, w.units), time.Now())
-	}
 }
 
 // notePod schedules an immediate notice if the pod has become healthy, or if its state has changed and the request is at least

@@ -86,7 +86,9 @@ func Serve(ctx context.Context, name, sender string) error {
 			}
 			w.handle(ctx, m, time.Now())
 		case <-timer:
-			w.checkPod(ctx)
+			if w.units > 0 { // A verbOnceHealthy request is pending.
+				w.notePod(observePod(ctx, w.units), time.Now())
+			}
 		}
 		if at, isScheduled := w.nextNotice(); isScheduled && !time.Now().Before(at) {
 			if sender != "" && delegate(sender) {
