@@ -190,6 +190,7 @@ def test_full_cache_is_restored_to_point_in_time_without_restart(tmp_path):
         cluster.form(1)
         (unit,) = cluster.alive()
         with object_store.related(cluster.model, APP, tmp_path):
+            cluster.model.wait_idle()
             script = "for n = 1, 2000 do redis.call('SETRANGE', ARGV[1] .. n, 9999, 'x') end"
             cluster.ask(unit, "redis", *(f'EVAL "{script}" 0 page:{n}:' for n in range(18)))
             assert "evicted_keys:0" not in cluster.ask(unit, "redis", "INFO stats")

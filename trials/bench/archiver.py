@@ -170,6 +170,7 @@ def benchmark(options: Namespace, folder: Path) -> Reports:
         runner.deployed("recording", UNITS) as cluster,
         object_store.related(cluster.model, APP, folder),
     ):
+        cluster.model.wait_idle()
         cluster.restore(UNITS)
         figures = measure_throughput(cluster, options.turns)
         set_continuous_backup(cluster, True)
