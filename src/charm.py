@@ -29,8 +29,9 @@ from relations import object_stores, valkey_client
 
 logger = logging.getLogger(__name__)
 # Each log line costs a hook tool call. These libraries log every status and every routine check.
-for library in ("ops.charm", "charmlibs"):
+for library in ("ops.charm", "charmlibs", "httpcore2"):
     logging.getLogger(library).setLevel(logging.INFO)
+logging.getLogger("httpx2").setLevel(logging.WARNING)
 
 
 class RedisK8sCharm(ops.CharmBase):

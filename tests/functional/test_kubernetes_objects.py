@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import importlib
+import logging
 import threading
 import time
 from datetime import datetime, timezone
@@ -119,6 +121,14 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Server:
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", ADDRESS)
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(made.api.port))
     return made
+
+
+def test_requests_that_succeed_are_not_logged(server: Server, caplog: pytest.LogCaptureFixture):
+    importlib.import_module("charm")
+    caplog.set_level(logging.DEBUG)
+    server.hook()
+    assert server.api.requests
+    assert [each.name for each in caplog.records if each.name.startswith("http")] == []
 
 
 # The disruption budget and owners
