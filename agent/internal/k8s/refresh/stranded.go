@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -122,12 +123,12 @@ func findOldPods(pods []kube.Pod) (old []kube.Pod, began time.Time) {
 	}), began
 }
 
-// strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room, or if they are too large for the
-// nodes. The rollout waits for them, and the new pods may be waiting for their data. The highest-numbered pod must run with the
-// new size first, or a size that no node holds would take every pod down.
+// strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room. The rollout waits for them, and the
+// new pods may be waiting for their data. The highest-numbered pod must run with the new size first, or a size that no node holds
+// would take every pod down. But a pod that is too large for the nodes goes first, or it would take the room that another leaves.
 func (o *observation) strandStarvedPods(probes []probe.Result) {
 	highest := len(probes) - 1
-	if highest < 0 || !o.pods[highest].isRefreshed || !probes[highest].SentinelAnswers {
+	if highest < 0 || o.pods[highest].isRefreshed && !probes[highest].SentinelAnswers {
 		return
 	}
 	for index, state := range o.pods[:highest] {
@@ -136,7 +137,8 @@ func (o *observation) strandStarvedPods(probes []probe.Result) {
 		if state.isTerminating {
 			isDown = o.isOnDelete // The strategy must stay until the pod is recreated.
 		}
-		if exists && !state.isRefreshed && isDown && sizing.GainsRoom(o.set, pod) {
+		isHelped := strings.Contains(pod.WhyUnschedulable(), "Insufficient") || o.pods[highest].isRefreshed && sizing.GainsRoom(o.set, pod)
+		if exists && !state.isRefreshed && isDown && isHelped {
 			o.pods[index].isStranded = true
 		}
 	}

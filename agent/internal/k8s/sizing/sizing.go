@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -126,9 +125,7 @@ func WhyNotRoll(c *config.Cluster, members []probe.Member, isUpdating bool) *Res
 	return nil
 }
 
-// GainsRoom reports whether the options give a pod a first or higher memory request or a larger file system, or may help it to a
-// node, once it is replaced.
+// GainsRoom reports whether the options give a pod a first or higher memory request or a larger file system.
 func GainsRoom(set kube.StatefulSet, pod kube.Pod) bool {
-	return MemoryLimit(pod) < Applied(set, kube.Memory).Value || LacksRestart(set, pod) ||
-		strings.Contains(pod.WhyUnschedulable(), "Insufficient")
+	return MemoryLimit(pod) < Applied(set, kube.Memory).Value || LacksRestart(set, pod)
 }
