@@ -53,7 +53,7 @@ class Round:
 
     longest_s: float
     retries: int
-    errors: int
+    errors: Sequence[replies.Observation]
     stale: int
     stale_later: int
 
@@ -90,7 +90,7 @@ class Clients:
         return Round(
             longest_s=replies.longest_request_s(seen),
             retries=max(each.retries for each in seen),
-            errors=sum(bool(each.kind or each.retry_error) for each in seen),
+            errors=[each for each in seen if each.kind or each.retry_error],
             stale=stale,
             stale_later=len(reads) - stale,
         )
@@ -147,7 +147,7 @@ def _cells(rounds: Sequence[Round]) -> tuple[str, ...]:
         f"{_median_s(rounds):.2f}",
         f"{max(each.longest_s for each in rounds):.2f}",
         f"{retries} in {sum(each.retries == retries for each in rounds)} of {len(rounds)}",
-        str(sum(each.errors for each in rounds)),
+        str(sum(len(each.errors) for each in rounds)),
         f"{sum(each.stale for each in rounds)} + {sum(each.stale_later for each in rounds)}",
     )
 
