@@ -183,22 +183,6 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	}
 }
 
-func TestPodThatIsTooLargeIsReplacedBeforeAnotherLeavesRoom(t *testing.T) {
-	set := parse[kube.StatefulSet](t, `{
-		"spec": {"replicas": 2, "updateStrategy": {"rollingUpdate": {"partition": 2}}},
-		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
-	for why, want := range map[string]strategy{"1 Insufficient memory": {onDelete, Replacing, "db-0"}, "1 node(s) were unschedulable": {1, Replacing, "db-1"}} {
-		pods := parse[[]kube.Pod](t, fmt.Sprintf(`[
-			{"metadata": {"name": "db-0", "labels": {"controller-revision-hash": "old"}},
-				"status": {"conditions": [{"type": "PodScheduled", "status": "False", "message": %q}]}},
-			{"metadata": {"name": "db-1", "labels": {"controller-revision-hash": "old"}}}]`, why))
-		probes := []probe.Result{{WaitPhase: probe.Starting}, {SentinelAnswers: true}}
-		if found := newObservation(&config.Cluster{App: "db"}, set, pods, time.Time{}, probes).decide(); found != want {
-			t.Errorf("%s: %+v, want %+v", why, found, want)
-		}
-	}
-}
-
 func TestChangeOfPodResourcesKeepsCharm(t *testing.T) {
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 2, "updateStrategy": {"rollingUpdate": {"partition": 1}},

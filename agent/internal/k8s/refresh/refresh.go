@@ -87,7 +87,7 @@ func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) erro
 			if err := api.DeletePod(ctx, pod, state.skipsGrace); err != nil {
 				return err
 			}
-			slog.Warn("refresh: deleted a held pod that Juju cannot start; it gets the new revision", "pod", state.name)
+			slog.Warn("refresh: deleted a held pod that cannot start Redis; it gets the new revision", "pod", state.name)
 		}
 	}
 	return nil

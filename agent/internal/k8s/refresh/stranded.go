@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -137,7 +136,7 @@ func (o *observation) strandStarvedPods(probes []probe.Result) {
 		if state.isTerminating {
 			isDown = o.isOnDelete // The strategy must stay until the pod is recreated.
 		}
-		isHelped := strings.Contains(pod.WhyUnschedulable(), "Insufficient") || o.pods[highest].isRefreshed && sizing.GainsRoom(o.set, pod)
+		isHelped := sizing.IsTooLarge(o.set, pod) || o.pods[highest].isRefreshed && sizing.GainsRoom(o.set, pod)
 		if exists && !state.isRefreshed && isDown && isHelped {
 			o.pods[index].isStranded = true
 		}

@@ -61,6 +61,27 @@ func TestOnlyNodesThatThePodCanUseCount(t *testing.T) {
 	}
 }
 
+func TestPendingPodMustFitBeforeTheSecondPodShrinks(t *testing.T) {
+	s := newFixture(t, "ujj", 4*gib)
+	s.Pods[1].Spec.NodeName = "large"
+	s.lists["nodes"] = `[
+		{"metadata": {"name": "node"}, "status": {"allocatable": {"memory": "4352Mi"}}},
+		{"metadata": {"name": "large"}, "status": {"allocatable": {"memory": "6656Mi"}}}]`
+	s.expect("only room that db-1 leaves", 3*gib, &sizing.Resize{Cause: sizing.NoRoom, Amount: gib, Detail: "the emptiest node"})
+	s.expect("room beside db-1", 2*gib, nil)
+}
+
+func TestPendingPodGoesFirstOnlyIfItShrinks(t *testing.T) {
+	for _, each := range []struct {
+		letters         string
+		size, partition int
+	}{{"uj", 2 * gib, onDelete}, {"uj", 8 * gib, 1}, {"cj", 2 * gib, 1}} {
+		s := newFixture(t, each.letters, 4*gib)
+		s.expect(each.letters, each.size, nil)
+		s.expectPartition(each.partition)
+	}
+}
+
 func TestPodsRestartOnceForVolumesIfOnePredatesTheRequest(t *testing.T) {
 	asked := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
 	for _, each := range []struct {

@@ -143,8 +143,15 @@ func (r resizer) whyNoNode(ctx context.Context, members []probe.Member, changes 
 	for _, each := range members {
 		room.add(each.Pod.Spec.NodeName, requestsOf(each.Pod.Spec), 1)
 	}
+	var order []kube.PodSpec
 	for _, each := range slices.Backward(members) {
-		spec := each.Pod.Spec
+		at := len(order)
+		if each.Pod.Spec.NodeName == "" {
+			at = min(1, at) // It is replaced out of turn, and must find a node before the second pod stops.
+		}
+		order = slices.Insert(order, at, each.Pod.Spec)
+	}
+	for _, spec := range order {
 		wanted, fitsInPlace := requestsOf(spec), spec.NodeName != ""
 		room.add(spec.NodeName, wanted, -1)
 		for _, c := range changes {

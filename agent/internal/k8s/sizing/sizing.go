@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -125,7 +126,17 @@ func WhyNotRoll(c *config.Cluster, members []probe.Member, isUpdating bool) *Res
 	return nil
 }
 
-// GainsRoom reports whether the options give a pod a first or higher memory request or a larger file system.
+// GainsRoom reports whether the options give a pod a first or higher memory request or a larger file system, or may help it to a
+// node, once it is replaced.
 func GainsRoom(set kube.StatefulSet, pod kube.Pod) bool {
-	return MemoryLimit(pod) < Applied(set, kube.Memory).Value || LacksRestart(set, pod)
+	return MemoryLimit(pod) < Applied(set, kube.Memory).Value || LacksRestart(set, pod) ||
+		strings.Contains(pod.WhyUnschedulable(), "Insufficient")
+}
+
+// IsTooLarge reports whether a pod finds no node for a request that the template lowers.
+func IsTooLarge(set kube.StatefulSet, pod kube.Pod) bool {
+	return slices.ContainsFunc([]kube.Resource{kube.Memory, kube.CPU}, func(r kube.Resource) bool {
+		return strings.Contains(pod.WhyUnschedulable(), "Insufficient "+string(r)) && Applied(set, r).IsAwaited(set, pod) &&
+			Applied(set, r).Value < pod.Spec.Demand(r, kube.RedisContainer).Request
+	})
 }
