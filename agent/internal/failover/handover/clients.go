@@ -18,6 +18,8 @@ const (
 	// redirectLimit is how long a handover waits for clients to be routed to the new primary before it demotes the old primary. The
 	// limit is below the 8 s after which Sentinel would demote the old primary itself.
 	redirectLimit = 5 * time.Second
+	// nodePoll is how much later than with kube-proxy alone a node of MicroK8s may learn of a change.
+	nodePoll = time.Second
 )
 
 // redirect waits for the Sentinels and the primary Service to route clients to the new primary.
@@ -58,6 +60,13 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 
 	r.waitForSentinels(ctx, config.Without(h.cluster.PeersAndLeaving(), responsive...))
 	r.waitForService(ctx, service.HasSettled)
+	closing, cancel := context.WithDeadline(ctx, r.deadline)
+	defer cancel()
+	if r.service != nil && h.closeClients(closing) {
+		// Clients have come back, so some node may lag further.
+		polledAt := poll.Now().Add(min(nodePoll, r.deadline.Sub(poll.Now())-poll.Short))
+		r.waitForService(ctx, func(context.Context) bool { return poll.Now().After(polledAt) })
+	}
 	// A client may have been given the old address just now.
 	poll.Sleep(poll.Short)
 }
@@ -65,10 +74,16 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 // disconnectClients closes the connections of the old primary's clients, unless that has been done.
 func (h *Handover) disconnectClients(ctx context.Context) {
 	if !h.hasDisconnected.Load() {
-		errlog.Warn(h.redis.CloseAppClients(ctx), "handover: the clients of the old primary cannot be disconnected")
+		h.closeClients(ctx)
 		h.hasDisconnected.Store(true)
 		slog.Info("handover: the clients are disconnected", "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
 	}
+}
+
+func (h *Handover) closeClients(ctx context.Context) (wasUsed bool) {
+	wasUsed, err := h.redis.CloseAppClients(ctx)
+	errlog.Warn(err, "handover: the clients of the old primary cannot be disconnected")
+	return wasUsed
 }
 
 // waitForOtherNodes waits until every Kubernetes node should route as this one does. That takes a whole tick from now, unless the

@@ -29,6 +29,7 @@ func closeClientsAfterSwitch(ctx context.Context, c *config.Cluster) {
 		}
 	}
 	if own.IsReplica(ctx) {
-		errlog.Warn(own.CloseClients(ctx), "primary Service: the clients of the former primary cannot be disconnected")
+		err := own.Disconnect(ctx, node.NormalClients, node.Subscribers)
+		errlog.Warn(err, "primary Service: the clients of the former primary cannot be disconnected")
 	}
 }

@@ -291,23 +291,24 @@ func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
 
 func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", string(kind)} }
 
-// CloseAppClients disconnects application clients. Replicas, Sentinels and agents stay connected, because an agent would lose the
-// handover lock along with its connection.
+// CloseAppClients disconnects application clients, and reports whether any was in use. Replicas, Sentinels and agents stay
+// connected, because an agent would lose the handover lock along with its connection.
 //
 // A new connection that has sent no command yet may belong to a pod agent, so it gets a moment to log in.
-func (r Redis) CloseAppClients(ctx context.Context) error {
+func (r Redis) CloseAppClients(ctx context.Context) (wasUsed bool, err error) {
 	var spared []int
-	err := r.closeAppClients(ctx, func(each topology.Client) bool {
+	err = r.closeAppClients(ctx, func(each topology.Client) bool {
 		if each.IsNew() {
 			spared = append(spared, each.ID)
 		}
+		wasUsed = wasUsed || !each.IsNew()
 		return !each.IsNew()
 	})
 	if err != nil || len(spared) == 0 {
-		return err
+		return wasUsed, err
 	}
 	poll.Sleep(poll.Fast)
-	return r.closeAppClients(ctx, func(each topology.Client) bool { return slices.Contains(spared, each.ID) })
+	return wasUsed, r.closeAppClients(ctx, func(each topology.Client) bool { return slices.Contains(spared, each.ID) })
 }
 
 func (r Redis) closeAppClients(ctx context.Context, isChosen func(topology.Client) bool) error {
@@ -327,9 +328,4 @@ func (r Redis) closeAppClients(ctx context.Context, isChosen func(topology.Clien
 		return nil
 	}
 	return r.Do(ctx, commands...)
-}
-
-// CloseClients closes all connections except replication links.
-func (r Redis) CloseClients(ctx context.Context) error {
-	return r.Disconnect(ctx, NormalClients, Subscribers)
 }
