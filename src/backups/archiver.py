@@ -13,7 +13,6 @@ import logging
 import os
 import threading
 import time
-from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from backups import archive, process
@@ -115,14 +114,14 @@ class Archiver:
         new store is the one uploaded last. Otherwise this method returns, and the archiver must
         be restarted.
         """
-        _in_background(self._receive_requests)
+        threading.Thread(target=self._receive_requests, daemon=True).start()
         opened, uploader = self._open()
         self._latest.extend(uploader.found)
         last = uploader.last_found
         if last:
             self._publish(uploader, last)
-        _in_background(self._keep_reading)
-        _in_background(self._watch_base)
+        threading.Thread(target=self._keep_reading, daemon=True).start()
+        threading.Thread(target=self._watch_base, daemon=True).start()
         while not self._stopped.is_set():
             cut, key_id = self._buffer.oldest()
             if self.request.store != opened.store:
@@ -272,10 +271,6 @@ class Archiver:
         protection_changed = report.is_store_protected != before.is_store_protected
         if health_changed or protection_changed or report.gap_ms != before.gap_ms:
             self._agent.notify()
-
-
-def _in_background(target: Callable[[], None]) -> None:
-    threading.Thread(target=target, daemon=True).start()
 
 
 def main() -> None:

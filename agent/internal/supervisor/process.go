@@ -25,7 +25,6 @@ type process struct {
 	command *exec.Cmd
 	started time.Time
 	exited  chan struct{} // closed when the process exits
-	exit    error         // result of Wait; valid once exited is closed
 	last    lastLines
 
 	skipsVolume bool // Redis was started without the data on the volume
@@ -53,7 +52,7 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 		image.RestoreTimerSlack()
 		err := child.command.Start()
 		if started <- err; err == nil {
-			child.exit = child.command.Wait()
+			_ = child.command.Wait() // exitStatus has the result.
 			close(child.exited)
 		}
 	}()
@@ -90,12 +89,7 @@ func (p *process) hasFailed() bool {
 }
 
 // exitStatus describes how the server has exited, such as "signal: killed".
-func (p *process) exitStatus() string {
-	if p.exit == nil {
-		return "exit status 0"
-	}
-	return p.exit.Error()
-}
+func (p *process) exitStatus() string { return p.command.ProcessState.String() }
 
 func (p *process) lines() []string {
 	p.last.lock.Lock()
@@ -115,7 +109,7 @@ func (p *process) wasReadingVolume() bool {
 func (p *process) lastLogLine() string {
 	p.last.lock.Lock()
 	defer p.last.lock.Unlock()
-	return p.last.filter.LastMessage()
+	return p.last.filter.LastMessage
 }
 
 // lastLines forwards the server's output to stdout and keeps its tail.

@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 )
 
@@ -39,19 +38,13 @@ func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	for _, info := range queryInfos(ctx, c, c.Peers) {
 		found.Bytes = max(found.Bytes, info.UsedMemory)
 		if info.IsBeingDumped() {
-			found.Percent = max(byBytes, percentByKeys(info))
+			found.Percent = byBytes
+			if info.Saving { // Until then, current_fork_perc may describe an AOF rewrite.
+				found.Percent = max(byBytes, info.ForkPercent)
+			}
 		}
 	}
 	return found
-}
-
-// percentByKeys returns the dump's progress from the INFO field current_fork_perc. If the dump has not started yet, it returns 0,
-// because the field may then describe a running AOF rewrite.
-func percentByKeys(info topology.Info) int {
-	if !info.Saving {
-		return 0
-	}
-	return info.ForkPercent
 }
 
 // readPercent returns the progress in a file, or 0 if the dump runs in another pod.

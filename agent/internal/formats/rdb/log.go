@@ -56,11 +56,12 @@ const maxLineBytes = 4 << 10
 // passes, such as an error in the configuration.
 type LogFilter struct {
 	HasScripts bool // the server is a Sentinel, whose scripts write lines of their own
+	// The last line that has passed, as LogText returns it. After a crash, that is its cause.
+	LastMessage string
 
 	line        []byte // the start of an unfinished line
 	hasMessages bool
 	isInReport  bool
-	lastMessage string
 }
 
 // Pass takes the next piece of output, and returns the complete lines that may be logged.
@@ -79,9 +80,6 @@ func (f *LogFilter) Pass(output []byte) string {
 	return passed.String()
 }
 
-// LastMessage returns the last line that has passed, as LogText does. After a crash, that is its cause.
-func (f *LogFilter) LastMessage() string { return f.lastMessage }
-
 func (f *LogFilter) admits(line string) bool {
 	isMessage, text := IsLogMessage(line), LogText(line)
 	f.hasMessages = f.hasMessages || isMessage
@@ -98,7 +96,7 @@ func (f *LogFilter) admits(line string) bool {
 		return false
 	}
 	if strings.TrimSpace(text) != "" {
-		f.lastMessage = text
+		f.LastMessage = text
 	}
 	return true
 }

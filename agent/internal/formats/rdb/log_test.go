@@ -67,8 +67,8 @@ func TestLogFilterPassesOnlyLinesWithoutClientData(t *testing.T) {
 		for rest := output; rest != ""; rest = rest[min(size, len(rest)):] {
 			got += filter.Pass([]byte(rest[:min(size, len(rest))]))
 		}
-		if got != want || filter.LastMessage() != "Guru Meditation: Unknown type #db.c:1" {
-			t.Errorf("pieces of %d bytes: got %q, ending with %q", size, got, filter.LastMessage())
+		if got != want || filter.LastMessage != "Guru Meditation: Unknown type #db.c:1" {
+			t.Errorf("pieces of %d bytes: got %q, ending with %q", size, got, filter.LastMessage)
 		}
 	}
 }

@@ -28,50 +28,33 @@ func collectKeys(to scrape, c *config.Cluster) {
 
 // keySizes omits the keys of other types, such as those of modules.
 func keySizes(ctx context.Context, redis node.Server, keys []config.Key) (map[config.Key]int64, error) {
-	commands := map[config.Key]string{}
+	var typeQueries, sizeQueries []node.Command
 	for _, key := range keys {
-		commands[key] = "TYPE"
+		typeQueries = append(typeQueries, node.Command{"SELECT", key.Database}, node.Command{"TYPE", key.Name})
 	}
-	types, err := askEach(ctx, redis, commands)
+	types, err := redis.Query(ctx, typeQueries...)
 	if err != nil {
 		return nil, err
 	}
-	sizes := map[config.Key]int64{}
-	clear(commands)
-	for key, kind := range types {
+	sizes, places := map[config.Key]int64{}, map[config.Key]int{}
+	for i, key := range keys {
+		kind := types[2*i+1]
 		if command, isKnown := sizeCommands[kind]; isKnown {
-			commands[key] = command
+			sizeQueries = append(sizeQueries, node.Command{"SELECT", key.Database}, node.Command{command, key.Name})
+			places[key] = len(sizeQueries) - 1
 		} else if kind == "none" {
 			sizes[key] = 0
 		}
 	}
-	replies, err := askEach(ctx, redis, commands)
-	for key, reply := range replies {
-		if size, isNumber := reply.(int64); isNumber {
-			sizes[key] = size
-		}
+	if len(sizeQueries) == 0 {
+		return sizes, nil
 	}
-	return sizes, err
-}
-
-// askEach sends one command for each key, all in one pipeline.
-func askEach(ctx context.Context, redis node.Server, commands map[config.Key]string) (map[config.Key]any, error) {
-	if len(commands) == 0 {
-		return nil, nil
-	}
-	var pipeline []node.Command
-	places := map[config.Key]int{}
-	for key, command := range commands {
-		pipeline = append(pipeline, node.Command{"SELECT", key.Database}, node.Command{command, key.Name})
-		places[key] = len(pipeline) - 1
-	}
-	replies, err := redis.Query(ctx, pipeline...)
+	replies, err := redis.Query(ctx, sizeQueries...)
 	if err != nil {
-		return nil, err
+		return sizes, err
 	}
-	found := map[config.Key]any{}
 	for key, place := range places {
-		found[key] = replies[place]
+		sizes[key], _ = replies[place].(int64)
 	}
-	return found, nil
+	return sizes, nil
 }

@@ -28,17 +28,10 @@ const (
 	suspensionChannel  = "redis-k8s:suspend-aof"
 )
 
-// subscribers returns the number of subscribers of a channel.
-func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
-	command := Command{"PUBSUB", "NUMSUB", channel}
-	pair, err := Ask[[]any](ctx, r.Server, command)
-	if err != nil {
-		return 0, err
-	} else if len(pair) < 2 {
-		return 0, r.wrapError(command, errUnexpected)
-	}
-	number, _ := pair[1].(int64)
-	return int(number), nil
+// isSubscribed reports whether a channel has a subscriber.
+func (r Redis) isSubscribed(ctx context.Context, channel string) (bool, error) {
+	counts, err := Ask[[]any](ctx, r.Server, Command{"PUBSUB", "NUMSUB", channel})
+	return hasSubscriber(counts, channel), err
 }
 
 // IsStopping reports whether this server is still running in a terminating pod. It returns false if the request fails.
@@ -59,8 +52,8 @@ func (r Redis) AnnounceSuspension(ctx context.Context) (end func(), err error) {
 
 // IsReplacingAOF reports whether this Redis has announced that. It returns true if a running Redis does not answer.
 func (r Redis) IsReplacingAOF(ctx context.Context) bool {
-	subscribed, err := r.subscribers(ctx, replacementChannel)
-	return subscribed > 0 || err != nil && !IsConnRefused(err)
+	subscribed, err := r.isSubscribed(ctx, replacementChannel)
+	return subscribed || err != nil && !IsConnRefused(err)
 }
 
 // DelaysExit reports whether the pod agent is delaying Redis's shutdown in a terminating pod. Other Pebble services call
@@ -103,7 +96,7 @@ func (tcp) Subscribe(ctx context.Context, s Server, channel, name string) (relea
 // LockHolders counts the clients that hold the handover lock on this Redis. A client is not counted if its name equals the except
 // argument, or if its connection is older than Limits.LockTTL.
 func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
-	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
+	if subscribed, err := r.isSubscribed(ctx, config.HandoverChannel); err != nil || !subscribed {
 		return 0, err
 	}
 	clients, err := r.Clients(ctx, Subscribers)

@@ -27,8 +27,8 @@ const (
 
 // HasSubscriber reports whether a channel has a subscriber. It returns false if the request fails.
 func (r Redis) HasSubscriber(ctx context.Context, channel string) bool {
-	subscribed, err := r.subscribers(ctx, channel)
-	return err == nil && subscribed > 0
+	subscribed, err := r.isSubscribed(ctx, channel)
+	return err == nil && subscribed
 }
 
 // AnnouncePause subscribes to PauseChannel until end is called. Call end even after an error.
