@@ -40,8 +40,6 @@ ALL := $(LAB) $(FUNCTIONAL) $(UNIT)
 USUAL_TESTS := not long and not extended
 SCRIPTS := dispatch src/wrong-python scripts/setup .ci/run $(wildcard trials/bin/*)
 SHFMT := $(BIN)/shfmt -i 4 -ci
-# scripts/setup creates this environment only if it finds Python 3.12.
-CHARMLINT := .cache/charmlint/bin/python
 # pyproject.toml disables pytest-operator for all other runs.
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
@@ -97,15 +95,15 @@ lint: $(tools_done) ## Lint the code and the docs
 	gofmt -d $(GO_SOURCES) && test -z "$$(gofmt -l $(GO_SOURCES))"
 	cd agent && $(GO) vet ./... && $(STATICCHECK) ./... && $(ERRCHECK) ./...
 	cd lab && $(GO) vet ./hooktool && $(STATICCHECK) ./hooktool && $(ERRCHECK) ./hooktool
-	@if [ -x $(CHARMLINT) ]; then $(CHARMLINT) -m charmlint --strict; \
-		else echo "Skipping charmlint: it needs Python 3.12"; fi
+	$(PYTHON_M) charmlint --strict
 	@if command -v terraform >/dev/null; then terraform fmt -check -diff -recursive terraform; \
 		else echo "Skipping terraform fmt: terraform is not installed"; fi
 	@if command -v actionlint >/dev/null; then actionlint; \
 		else echo "Skipping actionlint: it is not installed"; fi
 
-static: $(tools_done) ## Check the types of the source
+static: $(tools_done) ## Check the types of the source, and the charm also for the oldest base
 	$(BIN)/pyrefly check --python-interpreter-path $(BIN)/python
+	$(BIN)/pyrefly check --python-interpreter-path $(BIN)/python --python-version 3.10 src lib
 
 unit: $(tools_done) ## Python unit tests (ARGS)
 	$(PYTEST) -q -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)

@@ -15,7 +15,7 @@ parts:
       find "$CRAFT_PART_SRC" "$CRAFT_PART_BUILD" -mindepth 1 -delete
       craftctl default
       cp -a "$CRAFT_PART_SRC/." "$CRAFT_PART_BUILD"
-    build-snaps: [go/1.26/stable]
+    build-snaps: [go/1.27/stable]
     build-environment:
       - CGO_ENABLED: "0"
       - GOFLAGS: -trimpath -ldflags=-s

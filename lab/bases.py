@@ -4,8 +4,6 @@ Juju picks the charm container's image by the application's base, and ``charmcra
 packages for the Python version of that base.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import os
@@ -18,6 +16,8 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+
+from lab import linux_calls
 
 PYTHONS = {"ubuntu@20.04": "3.8", "ubuntu@22.04": "3.10", "ubuntu@24.04": "3.12"}
 """Python version by base."""
@@ -55,7 +55,7 @@ def _candidates(version: str) -> Iterator[Path]:
 
 
 def python_home(base: str, cache: Path) -> Path:
-    """Return an empty virtual environment with the base's Python.
+    """Return a virtual environment without packages, with the base's Python.
 
     Args:
         base: such as ``ubuntu@24.04``, or ``OWN``.
@@ -67,6 +67,7 @@ def python_home(base: str, cache: Path) -> Path:
     # Python 3.10 would link to the project's environment, which a non-root charm may not reach.
     python = interpreter(base).resolve()
     digest = hashlib.sha256(f"{python}\n{sys.version if base == OWN else ''}".encode())
+    digest.update(Path(linux_calls.__file__).read_bytes())
     home = cache / "pythons"
     home.mkdir(parents=True, exist_ok=True)
     wanted = home / digest.hexdigest()[:16]
@@ -76,6 +77,7 @@ def python_home(base: str, cache: Path) -> Path:
             with tempfile.TemporaryDirectory(dir=home) as scratch:
                 made = Path(scratch) / "python"
                 subprocess.run([python, "-m", "venv", "--without-pip", made], check=True)
+                linux_calls.install(str(made))
                 os.rename(made, wanted)
     return wanted
 

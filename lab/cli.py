@@ -1,7 +1,5 @@
 """Command-line interface of the lab, modelled on the Juju CLI."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """Address family helpers. Each IPv4 address in the lab maps to one IPv6 address."""
 
-from __future__ import annotations
-
 import ipaddress
 import socket
 from typing import Literal

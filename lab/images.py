@@ -5,8 +5,6 @@ code: apt resolves and verifies Debian packages, dpkg unpacks them, and the reci
 maintainer scripts. Only the mirror URL is read from the host's package state.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import json

@@ -5,8 +5,6 @@ lab.juju kubectl ARGS`` supports only pod deletion. Start the model first with `
 tests that connect to pods must run under ``Model.spawn``.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

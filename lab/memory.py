@@ -5,8 +5,6 @@ Since Kubernetes 1.28, an OOM kills every process in the container. cgroup v2 do
 Source: https://docs.kernel.org/admin-guide/cgroup-v2.html, and cgroup-v1/memory.html there.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import threading

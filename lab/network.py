@@ -12,8 +12,6 @@ Source: man 8 ip-rule ("blackhole"); "DNS for Services and Pods",
 https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
 """
 
-from __future__ import annotations
-
 import ipaddress
 import itertools
 import os

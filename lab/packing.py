@@ -6,8 +6,6 @@ entry point through its shebang with the container's ``python3``.
 Source: the ``charm`` plugin of charmcraft, https://canonical-charmcraft.readthedocs-hosted.com/
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import hashlib

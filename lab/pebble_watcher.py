@@ -5,8 +5,6 @@ long-polls for notices. The kubelet kills a container that fails its liveness pr
 Source: Juju, internal/worker/uniter/pebblepoller.go and pebblenotices.go.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import socket

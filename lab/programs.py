@@ -1,7 +1,5 @@
 """Locates required host programs and builds Go binaries."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

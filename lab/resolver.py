@@ -5,11 +5,9 @@ Pebble events, secrets, actions, storage, lifecycle hooks, config-changed, relat
 update-status.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from lab.model import (
     ROTATION,
@@ -225,7 +223,7 @@ def _secret_committed(model: Model, unit: Unit, hook: Hook) -> None:
     elif hook.kind == "secret-rotate":
         secret.rotation_due = False
         if secret.rotate:
-            secret.rotates = datetime.now(timezone.utc) + ROTATION[secret.rotate]
+            secret.rotates = datetime.now(UTC) + ROTATION[secret.rotate]
 
 
 def _relation_hook(model: Model, unit: Unit, relation: Relation) -> Hook | None:

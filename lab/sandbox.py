@@ -9,8 +9,6 @@ was never recorded.
 Source: man 7 pid_namespaces, mount_namespaces, user_namespaces.
 """
 
-from __future__ import annotations
-
 import ctypes
 import dataclasses
 import fcntl
@@ -27,7 +25,7 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import NoReturn, TypeVar
+from typing import NoReturn
 
 CLONE_FS = 0x00000200
 CLONE_NEWNS = 0x00020000
@@ -59,8 +57,6 @@ _DESTROY_TIMEOUT_S = 20.0
 _MAPPED_IDS = 65536
 _STATE_DIRS = ("/etc", "/var/lib", "/var/log", "/var/cache", "/var/spool")
 _LIBC = ctypes.CDLL(None, use_errno=True)
-
-T = TypeVar("T")
 
 
 class SandboxError(Exception):
@@ -114,7 +110,7 @@ def bind(source: Path | str, target: Path | str, *, read_only: bool = False) -> 
         mount(str(source), target, flags=MS_BIND | MS_REMOUNT | MS_RDONLY | kept)
 
 
-def in_thread(work: Callable[[], T]) -> T:
+def in_thread[T](work: Callable[[], T]) -> T:
     """Run ``work`` in a new thread and propagate its result or exception.
 
     Namespaces are per thread, so ``work`` can switch them without affecting the caller. Processes
@@ -287,7 +283,7 @@ def _recorded_pid(model_dir: Path) -> int | None:
     """Return init's recorded PID if that process is still running, else None."""
     try:
         record = json.loads((model_dir / _RECORD).read_text())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     ticks = _start_ticks(record["pid"])
     return record["pid"] if ticks and ticks == record["start_ticks"] else None

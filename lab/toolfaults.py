@@ -4,8 +4,6 @@ In production any hook tool can fail: the controller is unreachable, a lease exp
 removed during goal-state, or the secret backend is down.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 

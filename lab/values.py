@@ -1,7 +1,5 @@
 """Parses ``key=value`` arguments as Juju's client does."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

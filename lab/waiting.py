@@ -2,11 +2,8 @@
 
 import time
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from lab.timeouts import scaled
-
-T = TypeVar("T")
 
 
 class WaitTimeout(AssertionError):
@@ -48,7 +45,7 @@ def wait_until_clear(
         time.sleep(max(0.0, interval_s - (now_s - polled_s)))
 
 
-def wait_until(
+def wait_until[T](
     condition: Callable[[], T],
     description: str,
     timeout_s: float = 60.0,

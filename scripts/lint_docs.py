@@ -3,8 +3,6 @@
 
 """Check the Markdown pages, and the references to them in code and alert rules."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

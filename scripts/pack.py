@@ -7,8 +7,6 @@
 parts, builder and linters with the Python of the base and the Go of this machine.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import re
@@ -17,7 +15,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from unittest import mock
 
@@ -178,7 +176,7 @@ def write_manifest(prime: Path, base: str) -> None:
         if each.check_type == CheckType.ATTRIBUTE
     ]
     manifest = Manifest(
-        charmcraft_started_at=datetime.now(timezone.utc).isoformat(),
+        charmcraft_started_at=datetime.now(UTC).isoformat(),
         analysis={"attributes": attributes},
         bases=[Base.from_str_and_arch(base, [_architecture()])],
     )

@@ -3,8 +3,6 @@
 
 """Upload packed charms and their image to Charmhub, and release them."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -3,8 +3,6 @@
 
 """Run the parts of the release check that have not passed on this tree, and record each run."""
 
-from __future__ import annotations
-
 import argparse
 import dataclasses
 import hashlib
@@ -16,7 +14,7 @@ import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -154,7 +152,7 @@ def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
     passed = earlier.passed_files if earlier else {}
     skipped = [name for name in earlier.skipped if name in passed] if earlier else []
     commit = _git(root, "rev-parse", "--short", "HEAD").strip()
-    now = f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M} UTC"
+    now = f"{datetime.now(UTC):%Y-%m-%d %H:%M} UTC"
     run = Run(part, tree, commit, now, seed, skipped=skipped, passed_files=passed)
     report = Path(f"build/release-check-{part}.xml")
     (root / report).parent.mkdir(exist_ok=True)

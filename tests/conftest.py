@@ -90,7 +90,7 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> Generator[None, None, None]:
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> Generator[None]:
     """Group the tests of each file for xdist: ``real_timing`` first, then the longest files."""
     numbers: dict[tuple[bool, str], int] = {}
     for item in items:

@@ -3,8 +3,6 @@
 
 """Runs Debian's Prometheus and promtool from a lab image, without installing them."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -3,8 +3,6 @@
 
 """A certificate authority (CA) for tests."""
 
-from __future__ import annotations
-
 import datetime
 import ipaddress
 from dataclasses import dataclass
@@ -18,6 +16,17 @@ from cryptography.x509.oid import NameOID
 from lab import Model
 
 FILES = {"cert-file": "redis.crt", "key-file": "redis.key", "ca-cert-file": "ca.crt"}
+_SIGNS_CERTIFICATES = x509.KeyUsage(
+    digital_signature=False,
+    content_commitment=False,
+    key_encipherment=False,
+    data_encipherment=False,
+    key_agreement=False,
+    key_cert_sign=True,
+    crl_sign=True,
+    encipher_only=False,
+    decipher_only=False,
+)
 
 
 def _name(text: str) -> x509.Name:
@@ -100,7 +109,7 @@ class CertificateAuthority:
         is_ca: bool,
         starts: float = -1,
     ) -> x509.Certificate:
-        now = datetime.datetime.now(datetime.timezone.utc)
+        now = datetime.datetime.now(datetime.UTC)
         builder = (
             x509.CertificateBuilder()
             .subject_name(subject)
@@ -110,7 +119,15 @@ class CertificateAuthority:
             .not_valid_before(now + datetime.timedelta(days=starts))
             .not_valid_after(now + datetime.timedelta(days=days))
             .add_extension(x509.BasicConstraints(is_ca, None), critical=True)
+            # Python's clients require the identifiers, and the key usage of a CA.
+            .add_extension(x509.SubjectKeyIdentifier.from_public_key(public), critical=False)
+            .add_extension(
+                x509.AuthorityKeyIdentifier.from_issuer_public_key(self._key.public_key()),
+                critical=False,
+            )
         )
+        if is_ca:
+            builder = builder.add_extension(_SIGNS_CERTIFICATES, critical=True)
         if names:
             alternatives = x509.SubjectAlternativeName([_host(name) for name in names])
             builder = builder.add_extension(alternatives, critical=False)

@@ -3,8 +3,6 @@
 
 """Deploys, inspects and waits for a Redis application in a lab model."""
 
-from __future__ import annotations
-
 import dataclasses
 import threading
 import time

@@ -31,7 +31,7 @@ class RedisColumns:
                 try:
                     views, _, _ = self._probe(name, app["units"]).query()
                     found.update(topology.as_columns(views))
-                except (RuntimeError, LabError):
+                except RuntimeError, LabError:
                     # The units are still starting.
                     self._close(name)
         return found

@@ -62,7 +62,7 @@ def short(text: str) -> str:
     return line if len(line) <= LINE_WIDTH else f"{line[: LINE_WIDTH - 3]}..."
 
 
-def busy_note(load: float, steps: Sequence["Step"]) -> str | None:
+def busy_note(load: float, steps: Sequence[Step]) -> str | None:
     """Return a warning if timings are unreliable; ``load`` is the load average at the start."""
     is_slow = any(step.end_s - step.start_s > SLOW_STEP_S for step in steps)
     if load < (os.cpu_count() or 1) / 2 and not is_slow:

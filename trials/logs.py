@@ -28,7 +28,7 @@ class LogMarks:
     sizes: Mapping[Path, int] = field(default_factory=dict)
 
     @classmethod
-    def now(cls, model: Model) -> "LogMarks":
+    def now(cls, model: Model) -> LogMarks:
         """Return the current end position of each log."""
         _, lines = model.follow_log(sys.maxsize, 0.0)
         return cls(model, lines, {path: path.stat().st_size for path in _container_logs(model)})

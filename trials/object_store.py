@@ -3,8 +3,6 @@
 
 """Runs a real S3 server (SeaweedFS), and a charm that publishes its credentials."""
 
-from __future__ import annotations
-
 import json
 import socket
 import sys

@@ -9,8 +9,6 @@ Unlike ``PR_SET_PDEATHSIG``, this reaches a whole process group, and does not de
 that started the program.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

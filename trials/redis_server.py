@@ -3,8 +3,6 @@
 
 """Runs a Redis, Valkey or Sentinel on this machine, without the charm and the pod agent."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -3,8 +3,6 @@
 
 """Runs helper servers for tests, including inside a lab model's network."""
 
-from __future__ import annotations
-
 import sys
 import urllib.parse
 from collections.abc import Callable, Iterator, Sequence

@@ -3,8 +3,6 @@
 
 """Helpers for migration tests: the source and the standby (the two "sides"), and their writers."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import subprocess

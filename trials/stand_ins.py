@@ -6,8 +6,6 @@
 Commands that the lab's own CLI understands go to it unchanged.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

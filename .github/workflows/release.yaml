@@ -55,8 +55,9 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
+      - uses: actions/setup-python@v6
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }}
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }} PYTHON=${{ env.pythonLocation }}/bin/python
 
   pack:
     needs: test
@@ -80,6 +81,8 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
+      # The version of .python-version.
+      - uses: actions/setup-python@v6
       - run: make pack BASE=${{ matrix.base }}
       - uses: actions/upload-artifact@v4
         with:
@@ -100,6 +103,7 @@ jobs:
         with:
           pattern: charm-*
           merge-multiple: true
+      - uses: actions/setup-python@v6
       - run: make release CHANNEL=latest/edge
         env:
           CHARMCRAFT_AUTH: ${{ secrets.CHARMCRAFT_AUTH }}

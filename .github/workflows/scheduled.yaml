@@ -22,6 +22,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
       - run: make audit
 
   long:
@@ -40,7 +41,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }}
+      - uses: actions/setup-python@v6
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }} PYTHON=${{ env.pythonLocation }}/bin/python
 
   faults:
     name: Random faults
@@ -50,7 +52,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }}
+      - uses: actions/setup-python@v6
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }} PYTHON=${{ env.pythonLocation }}/bin/python
 
   mixed:
     name: Operator commands under faults
@@ -64,7 +67,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }}
+      - uses: actions/setup-python@v6
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }} PYTHON=${{ env.pythonLocation }}/bin/python
 
   pitr:
     name: Random faults with continuous backup
@@ -74,7 +78,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make chaos-pitr
+      - uses: actions/setup-python@v6
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make chaos-pitr PYTHON=${{ env.pythonLocation }}/bin/python
 
   quorum:
     name: Random faults with WAIT
@@ -88,4 +93,5 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-quorum SEED=${{ github.run_number }} OFF=${{ matrix.without }}
+      - uses: actions/setup-python@v6
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-quorum SEED=${{ github.run_number }} OFF=${{ matrix.without }} PYTHON=${{ env.pythonLocation }}/bin/python

@@ -20,6 +20,7 @@ jobs:
       - uses: hashicorp/setup-terraform@v3
         with:
           terraform_wrapper: false
+      - uses: actions/setup-python@v6
       - run: make check
       - run: make unit UNIT=tests/unit/test_terraform.py
 
@@ -36,8 +37,9 @@ jobs:
           persist-credentials: false
           # The number of commits chooses the slice.
           fetch-depth: 0
+      - uses: actions/setup-python@v6
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test extended long-slice
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test extended long-slice PYTHON=${{ env.pythonLocation }}/bin/python
 
   integration:
     name: Integration tests on MicroK8s
@@ -54,5 +56,6 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
       - run: make controller JUJU=${{ matrix.juju }}
       - run: make integration TLS_FILES=${{ matrix.tls-files }}

@@ -1,7 +1,5 @@
 """Client side of the controller's socket."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -1,7 +1,5 @@
 """Errors and result types of the client API."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Runs processes in a model's pods and on its network."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Fault injection: kills, freezes, network partitions and disk faults."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from lab.client.errors import LabError

@@ -1,7 +1,5 @@
 """Equivalents of kubectl commands."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

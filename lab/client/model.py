@@ -1,7 +1,5 @@
 """The public ``Model`` class."""
 
-from __future__ import annotations
-
 import builtins
 import itertools
 import os

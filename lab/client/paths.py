@@ -1,7 +1,5 @@
 """Locations of the model directories and the build cache."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Queries a model's state and waits for changes."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Mapping

@@ -1,13 +1,11 @@
 """The controller's state and background threads."""
 
-from __future__ import annotations
-
 import heapq
 import itertools
 import threading
 import time
 from collections.abc import Callable, Iterable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from lab.kubernetes.namespace import Cluster
@@ -108,7 +106,7 @@ class Controller:
                 self._drop_removed_apps()
                 waits = [3600.0]
                 waits.append(model.leases.expire() - model.clock())
-                now = datetime.now(timezone.utc)
+                now = datetime.now(UTC)
                 if moment := model.secrets.due(now):
                     waits.append((moment - now).total_seconds())
                 model.work.wait(max(0.01, min(waits)))

@@ -1,7 +1,5 @@
 """Request handlers for fault injection and access to pods."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """Request handlers for kubectl operations: editing objects and draining nodes."""
 
-from __future__ import annotations
-
 import time
 
 from lab.controller.requests import Requests

@@ -1,7 +1,5 @@
 """Base class of the controller's request handlers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The controller's entry point and socket server."""
 
-from __future__ import annotations
-
 import faulthandler
 import json
 import os

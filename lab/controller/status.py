@@ -1,7 +1,5 @@
 """Read-only request handlers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from lab.controller.requests import Requests

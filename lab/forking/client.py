@@ -24,18 +24,21 @@ def connect(entry_point: str) -> socket.socket:
 
 def start_server(address: str, entry_point: str) -> None:
     """Start a server in its own session, with the listening socket as its standard input."""
+    import subprocess  # Not at the top, since every hook would pay for it.
+
     if os.path.exists(address):
         os.unlink(address)
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(address)
         listener.listen()
         server = os.path.join(os.path.dirname(__file__), "server.py")
-        streams = [
-            (os.POSIX_SPAWN_DUP2, listener.fileno(), 0),
-            *((os.POSIX_SPAWN_OPEN, fd, os.devnull, os.O_WRONLY, 0) for fd in (1, 2)),
-        ]
-        argv = [sys.executable, server, entry_point]
-        os.posix_spawn(sys.executable, argv, os.environ, file_actions=streams, setsid=True)
+        subprocess.Popen(
+            [sys.executable, server, entry_point],
+            stdin=listener.fileno(),
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+        )
 
 
 def main() -> None:

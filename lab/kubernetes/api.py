@@ -7,8 +7,6 @@ Source: Juju, internal/provider/kubernetes/application (role of an untrusted app
 "Kubernetes API Concepts", https://kubernetes.io/docs/reference/using-api/api-concepts/
 """
 
-from __future__ import annotations
-
 import json
 import re
 import select

@@ -4,8 +4,6 @@ Source: Kubernetes, pkg/controller/disruption and pkg/registry/core/pod/storage/
 https://kubernetes.io/docs/tasks/run-application/configure-pdb/
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Collection, Mapping, Set

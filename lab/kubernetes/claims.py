@@ -5,8 +5,6 @@ conditions in pkg/apis/core/types.go, plugin/pkg/admission/storage/persistentvol
 pkg/volume/util/resize_util.go.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Kubernetes API errors."""
 
-from __future__ import annotations
-
 
 class ApiError(Exception):
     """An error response, with its HTTP status ``code`` and Kubernetes ``reason``."""

@@ -1,7 +1,5 @@
 """Resource kinds that the lab's Kubernetes API supports."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

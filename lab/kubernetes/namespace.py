@@ -1,7 +1,5 @@
 """A model's Kubernetes namespace: the objects Juju creates, evictions and Service routing."""
 
-from __future__ import annotations
-
 import itertools
 import secrets
 import threading

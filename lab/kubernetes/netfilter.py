@@ -7,8 +7,6 @@ Source: linux/netfilter/nfnetlink.h and nf_tables.h; "Virtual IPs and Service Pr
 https://kubernetes.io/docs/reference/networking/virtual-ips/
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import struct

@@ -1,7 +1,5 @@
 """The nodes of the cluster, and the scheduler that puts pods on them."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from lab.families import in_family

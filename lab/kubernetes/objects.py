@@ -1,7 +1,5 @@
 """Storage and validation of Kubernetes objects."""
 
-from __future__ import annotations
-
 import builtins
 import copy
 import itertools
@@ -9,7 +7,7 @@ import re
 import threading
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from lab.kubernetes import budgets, services
@@ -328,7 +326,7 @@ def _statefulset_spec(spec: Object, before: Object) -> Object:
 
 def now() -> str:
     """Return the current time as a Kubernetes timestamp."""
-    return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def _invalid(kind: str, name: str, why: str) -> ApiError:

@@ -4,8 +4,6 @@ Source: RFC 7386; "Update API Objects in Place Using kubectl patch",
 https://kubernetes.io/docs/tasks/manage-kubernetes-objects/update-api-object-kubectl-patch/
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 MERGE = "application/merge-patch+json"

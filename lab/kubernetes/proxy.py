@@ -19,8 +19,6 @@ endpointslicecache.go; Cilium, pkg/loadbalancer/reflectors/k8s.go and ``Buffer``
 k8s-dqlite, pkg/backend/internal/backend/watcher.go.
 """
 
-from __future__ import annotations
-
 import math
 import random
 import sched

@@ -1,7 +1,5 @@
 """Sizes in Kubernetes' notation."""
 
-from __future__ import annotations
-
 import re
 
 from lab.kubernetes.errors import InvalidError

@@ -1,7 +1,5 @@
 """The unit agent interface that the Kubernetes simulation depends on."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from lab.kubernetes.objects import Object

@@ -4,8 +4,6 @@ Source: Kubernetes, pkg/registry/core/service/storage (patchAllocatedValues,
 dropTypeDependentFields); https://kubernetes.io/docs/concepts/services-networking/service/
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Set
 

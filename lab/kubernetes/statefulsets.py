@@ -7,8 +7,6 @@ Source: Kubernetes, pkg/controller/statefulset/stateful_set_control.go, with the
 ``Parallel``; Juju, internal/provider/kubernetes/application.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import threading

@@ -7,8 +7,6 @@ Source: "Dynamic Admission Control" (objectSelector, timeouts, failure policy),
 https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Validates config options and action parameters against the charm's metadata."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 
@@ -46,7 +44,7 @@ def _converted(name: str, kind: str, value: Any) -> Any:
             return int(str(value))
         if kind == "float":
             return float(value)
-    except (KeyError, ValueError, TypeError):
+    except KeyError, ValueError, TypeError:
         raise ModelError(f'option "{name}" expected {kind}, got {value!r}') from None
     return str(value)
 

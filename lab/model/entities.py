@@ -1,10 +1,8 @@
 """Model entities: applications, units, relations, secrets, storage and actions."""
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from lab.images import Image
@@ -26,7 +24,7 @@ class Status:
 
     current: str
     message: str = ""
-    since: datetime = field(default_factory=lambda: datetime.now(timezone.utc))
+    since: datetime = field(default_factory=lambda: datetime.now(UTC))
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,5 @@
 """Errors raised by the model."""
 
-from __future__ import annotations
-
 
 class ModelError(Exception):
     """The model rejected a request. The message is shown by the CLI or the hook tool."""

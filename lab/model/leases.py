@@ -1,7 +1,5 @@
 """Application leadership."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from lab.model.entities import Application, Unit

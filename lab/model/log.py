@@ -1,7 +1,5 @@
 """The model's equivalent of ``juju debug-log``."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import deque

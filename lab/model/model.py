@@ -1,7 +1,5 @@
 """The root of the model's state: applications, units and change notification."""
 
-from __future__ import annotations
-
 import threading
 import time
 import uuid

@@ -1,7 +1,5 @@
 """Relations and their databags."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Application, unit and user secrets."""
 
-from __future__ import annotations
-
 import re
 import secrets
 from collections.abc import Mapping

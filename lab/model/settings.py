@@ -1,7 +1,5 @@
 """Settings that emulate different Juju versions and clusters."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from typing import Any, Literal

@@ -1,7 +1,5 @@
 """Unit and application statuses, as shown by ``juju status``."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from lab.model.entities import Application, Status, Unit

@@ -3,8 +3,6 @@
 Source: Juju, cmd/containeragent/initialize/command.go.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import stat

@@ -1,7 +1,5 @@
 """Starts and stops container processes."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

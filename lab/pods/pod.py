@@ -1,7 +1,5 @@
 """Pod lifecycle, process execution and fault injection."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import shutil

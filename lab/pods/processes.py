@@ -1,7 +1,5 @@
 """Helpers for inspecting and signalling processes."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import select
@@ -35,7 +33,7 @@ def state(pid: int) -> str:
     """Return a process's state letter from /proc, or Z if it no longer exists."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return "Z"
 
 
@@ -43,7 +41,7 @@ def parent(pid: int) -> int | None:
     """Return the parent PID, or None if the process no longer exists."""
     try:
         return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return None
 
 

@@ -1,7 +1,5 @@
 """Assembles a container's root file system from an overlay and bind mounts."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from dataclasses import dataclass

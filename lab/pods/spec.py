@@ -1,7 +1,5 @@
 """Pod and container specs, process results and volumes."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Cluster DNS caching, search domains, upstream behaviour and address reuse."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

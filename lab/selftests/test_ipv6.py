@@ -1,7 +1,5 @@
 """DNS, Services, the Kubernetes API and partitions with IPv6 and dual stack."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

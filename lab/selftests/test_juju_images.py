@@ -1,7 +1,5 @@
 """Building images and running containers from them."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

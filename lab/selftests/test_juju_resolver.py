@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -525,7 +525,7 @@ def test_owner_gets_rotate_and_expired_hooks_when_due():
     harness = Harness()
     harness.deploy(2)
     secret = _secret(harness)
-    start = datetime.now(timezone.utc)
+    start = datetime.now(UTC)
     secret.rotate, secret.rotates = "hourly", start + timedelta(hours=1)
     secret.expires = start + timedelta(hours=2)
     harness.take_hooks()

@@ -1,7 +1,5 @@
 """The Kubernetes API as called from hooks, and label-based Service routing."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Nodes, the scheduler, disruption budgets and drains."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """External access through node ports and load balancers."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 

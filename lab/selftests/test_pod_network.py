@@ -1,7 +1,5 @@
 """Pod networking: DNS, partitions and isolation from the host."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import time

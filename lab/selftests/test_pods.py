@@ -1,7 +1,5 @@
 """Pods and their containers, with real namespaces and real Pebbles."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

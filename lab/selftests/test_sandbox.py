@@ -1,7 +1,5 @@
 """The model sandbox, the hook tool binary and the lookup of host programs."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Service routing and its effect on established connections."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

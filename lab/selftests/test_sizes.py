@@ -1,7 +1,5 @@
 """The expansion of claims, and memory requests in the pod template."""
 
-from __future__ import annotations
-
 import pytest
 
 from lab import LabError, Model

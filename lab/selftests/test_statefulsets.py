@@ -1,7 +1,5 @@
 """StatefulSet revisions and partitioned rollouts."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from pathlib import Path

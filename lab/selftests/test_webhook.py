@@ -1,7 +1,5 @@
 """Juju's admission webhook, tested against an API server on loopback."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import ssl

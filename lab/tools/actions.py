@@ -1,7 +1,5 @@
 """Hook tools for actions."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

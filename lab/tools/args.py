@@ -1,7 +1,5 @@
 """Argument parsing, output formatting and errors for hook tools."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The hook context, which routes hook tool calls and commits their changes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Hook tools for ports, storage and unit state."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """Hook tools for relations and networking."""
 
-from __future__ import annotations
-
 from lab.families import subnet_of
 from lab.model import DeliveredRelation, Relation
 from lab.tools.args import ToolError, mapping, pairs, parse, show

@@ -1,7 +1,5 @@
 """Shared state and base class of the hook tools."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,11 +1,9 @@
 """Hook tools for secrets."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from lab.model import ROTATION, Secret
@@ -326,7 +324,7 @@ def _tag(name: str) -> str:
 
 
 def _apply(secret: Secret, change: SecretChange) -> None:
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     if change.label is not None:
         secret.label = change.label
     if change.description is not None:

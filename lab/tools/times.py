@@ -1,9 +1,7 @@
 """Time parsing and formatting for hook tools."""
 
-from __future__ import annotations
-
 import re
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 from lab.tools.args import ToolError
 
@@ -16,7 +14,7 @@ def utc(moment: datetime) -> str:
 
 
 def rfc3339(moment: datetime) -> str:
-    return moment.astimezone(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return moment.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def parse_time(text: str | None) -> datetime | None:
@@ -27,9 +25,9 @@ def parse_time(text: str | None) -> datetime | None:
         sizes = {"h": 3600.0, "m": 60.0, "s": 1.0, "ms": 0.001}
         parts = re.findall(r"(\d+(?:\.\d+)?)(h|ms|m|s)", text)
         seconds = sum(float(number) * sizes[size] for number, size in parts)
-        return datetime.now(timezone.utc) + timedelta(seconds=seconds)
+        return datetime.now(UTC) + timedelta(seconds=seconds)
     try:
         moment = datetime.fromisoformat(text.replace("Z", "+00:00"))
     except ValueError:
         raise ToolError(f'expire time or duration "{text}" not valid') from None
-    return moment if moment.tzinfo else moment.replace(tzinfo=timezone.utc)
+    return moment if moment.tzinfo else moment.replace(tzinfo=UTC)

@@ -1,7 +1,5 @@
 """Hook tools for the unit and its application."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from lab.model import Application, ModelError, Status, Unit

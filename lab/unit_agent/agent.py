@@ -1,7 +1,5 @@
 """Lifecycle of a unit's agent and its successive pods."""
 
-from __future__ import annotations
-
 import signal
 import threading
 import time

@@ -1,7 +1,5 @@
 """Runs the charm's dispatch script in the pod and serves its hook tool calls."""
 
-from __future__ import annotations
-
 import os
 import select
 import shutil
@@ -189,7 +187,7 @@ class Dispatch:
                 else:
                     reply = self._run_tool(context, request["argv"], request["stdin"])
                 connection.sendall(dumps(vars(reply)).encode() + b"\n")
-            except (BrokenPipeError, ConnectionResetError):
+            except BrokenPipeError, ConnectionResetError:
                 # The tool was killed before it read the response.
                 return
             except (OSError, ValueError, KeyError) as e:

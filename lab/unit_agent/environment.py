@@ -1,7 +1,5 @@
 """Environment variables that the unit agent sets for hooks."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from lab.families import with_port

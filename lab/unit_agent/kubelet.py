@@ -1,7 +1,5 @@
 """Simulates the kubelet's probes and container restarts for one unit."""
 
-from __future__ import annotations
-
 import os
 import signal
 import time

@@ -1,7 +1,5 @@
 """The unit agent's HTTP endpoint for kubelet probes."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import threading

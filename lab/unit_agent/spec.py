@@ -1,7 +1,5 @@
 """Builds the pod spec for a unit."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from lab.kubernetes.quantities import memory_mb

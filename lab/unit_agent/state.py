@@ -1,7 +1,5 @@
 """State shared by the components of a unit agent."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The uniter: runs a unit's hooks in order and handles their failures."""
 
-from __future__ import annotations
-
 import signal
 
 from lab import resolver

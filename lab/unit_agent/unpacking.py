@@ -3,8 +3,6 @@
 Source: ``writeFile`` in https://github.com/juju/utils/blob/master/zip/zip.go
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import threading

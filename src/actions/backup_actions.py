@@ -71,14 +71,14 @@ def create_backup(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
 
 
 def cancel_backup(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
-    if not JOB.signal(signal.SIGTERM):
+    if not JOB.send_signal(signal.SIGTERM):
         raise ActionError(messages.NO_JOB)
     JOB.wait(WAIT_S)
     report = backup_process.reports()[-1]
     is_late = report.state in (JobState.DONE, JobState.LOADS)
     if not is_late:
         # The job may not react to SIGTERM while it is blocked on an unresponsive store.
-        JOB.signal(signal.SIGKILL)
+        JOB.send_signal(signal.SIGKILL)
         JOB.wait(WAIT_S)
         if not report.has_ended:
             backup_process.save_report(report.cancelled(collect_backups.now_s()))

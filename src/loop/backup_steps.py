@@ -81,7 +81,7 @@ def end_jobs(hook: Hook) -> None:
 def kill_archiver() -> None:
     """Kill the archiver of a removed unit, whose pod must not archive beside the next leader."""
     _log_archiver()
-    if ARCHIVER.signal(signal.SIGKILL):
+    if ARCHIVER.send_signal(signal.SIGKILL):
         logger.info("Continuous backup stopped on this unit")
 
 
@@ -127,7 +127,7 @@ def _stop_restore_test(*_: object) -> None:
     """Kill a running restore test and discard its result, so that the test runs again later."""
     if TESTER.runs():
         backup_process.remove_restore_test()
-        TESTER.signal(signal.SIGKILL)
+        TESTER.send_signal(signal.SIGKILL)
         TESTER.wait(_EXIT_LIMIT_S)
         _log_tester(logging.INFO, "Restore test stopped without a result")
 
@@ -159,7 +159,7 @@ def _update_archiver(_: backups.UpdateArchiver, hook: Hook, __: ClusterState) ->
 
 def _stop_archiver(*_: object) -> None:
     """Kill the archiver. The next one rereads unsent writes if Redis's backlog still has them."""
-    ARCHIVER.signal(signal.SIGKILL)
+    ARCHIVER.send_signal(signal.SIGKILL)
     ARCHIVER.wait(_EXIT_LIMIT_S)
     if ARCHIVER.runs():
         raise JobError(f"the archiver has not exited {_EXIT_LIMIT_S:g} s after SIGKILL")

@@ -144,7 +144,7 @@ class Process:
         with open(os.open(self._file("requests"), os.O_RDWR)) as pipe:
             yield from (line for line in pipe if line.strip())
 
-    def signal(self, number: signal.Signals) -> bool:
+    def send_signal(self, number: signal.Signals) -> bool:
         """Send a signal to the process; return False if the process is not running."""
         if not self.runs():
             return False

@@ -3,8 +3,6 @@
 
 """Fakes of the redis-py classes that the adapters use, and a client that writes continuously."""
 
-from __future__ import annotations
-
 import itertools
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any

@@ -3,8 +3,6 @@
 
 """The tests' interface to the fake cluster: set-up, fault injection and inspection."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterable, Iterator
 

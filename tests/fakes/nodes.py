@@ -3,8 +3,6 @@
 
 """State of a fake Redis and a fake Sentinel."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from constants import ELIGIBLE

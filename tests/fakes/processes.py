@@ -3,8 +3,6 @@
 
 """Background behaviour of the fake nodes: replication, monitoring and failover."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterable
 from typing import Any

@@ -3,8 +3,6 @@
 
 """Replies of the fake Redis and Sentinel, in the form that redis-py returns."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

@@ -3,8 +3,6 @@
 
 """The ACL of relation users, on real Redis and Sentinel."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import product

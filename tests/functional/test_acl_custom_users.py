@@ -3,8 +3,6 @@
 
 """Custom ACL rules, on the real server of each image."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

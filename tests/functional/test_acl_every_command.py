@@ -3,8 +3,6 @@
 
 """Each kind of user against the same rules on a plain Redis, for every command of the server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any

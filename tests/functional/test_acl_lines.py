@@ -3,8 +3,6 @@
 
 """The charm and a real server interpret the ACL lines of the ``users`` option alike."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 

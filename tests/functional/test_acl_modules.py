@@ -7,8 +7,6 @@ The only real module that Debian packages is RediSearch 1.2. For the others a sm
 registers their names, versions, commands and categories, which is all that an ACL sees.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager

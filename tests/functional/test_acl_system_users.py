@@ -3,8 +3,6 @@
 
 """The ACLs of the system users, on real Redis and Sentinel."""
 
-from __future__ import annotations
-
 import pytest
 import redis
 from redis.exceptions import NoPermissionError

@@ -3,8 +3,6 @@
 
 """The ACL of a tenant, a user restricted to a key prefix, on real Redis and Sentinel."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -3,8 +3,6 @@
 
 """Contract tests of the adapters, run on real Redis and Sentinel and on the unit tests' fake."""
 
-from __future__ import annotations
-
 import os
 import signal
 from pathlib import Path

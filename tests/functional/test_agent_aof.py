@@ -3,8 +3,6 @@
 
 """The AOF with slow, failing and full disks, and with corrupt files."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -3,8 +3,6 @@
 
 """The pod agent keeps clients from exhausting the connections of Redis and Sentinel."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

@@ -3,8 +3,6 @@
 
 """Slow commands and denied requests in the log of a real Redis and Sentinel."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -3,8 +3,6 @@
 
 """The pod agent bounds the buffers of clients by the container's memory limit."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 

@@ -3,8 +3,6 @@
 
 """Configuration files, system users and the process environment of Redis and Sentinel."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from pathlib import Path

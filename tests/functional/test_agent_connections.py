@@ -3,8 +3,6 @@
 
 """The pod agent reuses connections, and an open connection hides no fault."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 
 """The agent's dump command: choice of the node, progress, and validation of the RDB file."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -3,8 +3,6 @@
 
 """During a planned change, clients see a delay and one closed connection, and no error reply."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

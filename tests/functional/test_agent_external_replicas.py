@@ -3,8 +3,6 @@
 
 """External Redis servers that replicate from the primary, or that a unit replicates from."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

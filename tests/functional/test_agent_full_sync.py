@@ -3,8 +3,6 @@
 
 """A starting replica may skip loading its local data and do a full sync instead."""
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Iterator

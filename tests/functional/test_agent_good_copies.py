@@ -3,8 +3,6 @@
 
 """Data that does not load costs no good copy, and the failure names its cause."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -3,8 +3,6 @@
 
 """Handovers of the primary role, on request or when the primary's pod stops."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import signal

@@ -3,8 +3,6 @@
 
 """The target of a handover holds writes until a single fault can no longer lose them."""
 
-from __future__ import annotations
-
 import socket
 import time
 

@@ -3,8 +3,6 @@
 
 """The pod agent keeps the peers' entries in /etc/hosts in step with the Kubernetes API and DNS."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

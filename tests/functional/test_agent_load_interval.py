@@ -3,8 +3,6 @@
 
 """Only a load from the socket answers clients more often than Redis does by default."""
 
-from __future__ import annotations
-
 import pytest
 
 import constants as c

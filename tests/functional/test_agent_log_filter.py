@@ -3,8 +3,6 @@
 
 """A real server prints clients' data, and the log of its container has none of it."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -3,8 +3,6 @@
 
 """The pod agent keeps Redis within a real memory limit."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -3,8 +3,6 @@
 
 """The pod agent's exporter with a real Redis, and the alerts that its output raises."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -3,8 +3,6 @@
 
 """Pebble notices that wake the charm, and peer entries in /etc/hosts."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

@@ -3,8 +3,6 @@
 
 """Running without persistence, and turning persistence off and on."""
 
-from __future__ import annotations
-
 import os
 import signal
 

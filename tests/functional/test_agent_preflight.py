@@ -3,8 +3,6 @@
 
 """The pod agent validates modules and settings on a helper Redis."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Sequence
 from pathlib import Path

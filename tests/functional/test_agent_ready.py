@@ -3,8 +3,6 @@
 
 """The readiness check, and how a stopping pod waits for peers that are not in sync."""
 
-from __future__ import annotations
-
 import subprocess
 from contextlib import closing
 from http.client import HTTPConnection

@@ -3,8 +3,6 @@
 
 """The agent's restore command replaces the dataset, or fails and keeps the old one."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

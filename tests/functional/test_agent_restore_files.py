@@ -3,8 +3,6 @@
 
 """Restoring an uploaded file either loads all of it, or fails and names the file's type."""
 
-from __future__ import annotations
-
 import bz2
 import gzip
 import io

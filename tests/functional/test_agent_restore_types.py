@@ -3,8 +3,6 @@
 
 """Every data type of each image's server survives a backup and restore."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.functional.helpers.data_types import write_each_type

@@ -3,8 +3,6 @@
 
 """The pod agent as Sentinel's notification and client-reconfig script."""
 
-from __future__ import annotations
-
 import signal
 import time
 

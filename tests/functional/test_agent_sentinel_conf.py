@@ -3,8 +3,6 @@
 
 """The pod agent starts Sentinel safely from an intact, damaged or missing sentinel.conf."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

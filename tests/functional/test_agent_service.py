@@ -3,8 +3,6 @@
 
 """The pod agent maintains pod labels and Services, with a real Sentinel and a fake API server."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import threading

@@ -3,8 +3,6 @@
 
 """No write is lost if a handover stalls or is abandoned while clients are paused."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

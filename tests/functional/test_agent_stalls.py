@@ -3,8 +3,6 @@
 
 """A primary that is only busy keeps its role, and is ended before it is replaced."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

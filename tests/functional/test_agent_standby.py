@@ -3,8 +3,6 @@
 
 """The pod agent checks a source, replicates from it, and promotes the standby."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import ANY
 

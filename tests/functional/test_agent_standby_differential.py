@@ -6,8 +6,6 @@
 ``PAIRS_SEED`` chooses the workload and the faults; see docs/contribute/testing.md.
 """
 
-from __future__ import annotations
-
 import os
 import random
 import re

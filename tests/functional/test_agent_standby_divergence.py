@@ -3,8 +3,6 @@
 
 """A standby keeps its data if the source loses writes, and reports commands that fail."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

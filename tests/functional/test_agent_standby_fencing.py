@@ -3,8 +3,6 @@
 
 """A promotion reliably fences the source's primary, or reports that it could not."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import threading

@@ -3,8 +3,6 @@
 
 """How the pod agent decides whether, and in which role, to start Redis; on real servers."""
 
-from __future__ import annotations
-
 import pytest
 import redis
 

@@ -3,8 +3,6 @@
 
 """The pod agent refuses data and primaries of a newer Redis or Valkey version."""
 
-from __future__ import annotations
-
 import base64
 import json
 from pathlib import Path

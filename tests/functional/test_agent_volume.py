@@ -3,8 +3,6 @@
 
 """Full and read-only volumes. Each node's volume is a small tmpfs, or ext4 in a file."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

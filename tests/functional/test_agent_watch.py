@@ -3,8 +3,6 @@
 
 """The pod agent's periodic checks of its local Redis."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 

@@ -3,8 +3,6 @@
 
 """promtool tests: each fault fires exactly its alert, and normal operation fires none."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping, Sequence

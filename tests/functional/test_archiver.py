@@ -3,8 +3,6 @@
 
 """The archiver and the pod agent stream a real Redis to a fake object store."""
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import json

@@ -3,8 +3,6 @@
 
 """The object store client, tested against a fault-injecting fake and SeaweedFS."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

@@ -3,8 +3,6 @@
 
 """Backup jobs against a real object store, with a fake pod agent."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hashlib

@@ -3,8 +3,6 @@
 
 """The charm accepts and refuses the same chains and CA files as OpenSSL, which Redis uses."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 from unittest import mock

@@ -6,8 +6,6 @@
 They must not break the guarantees in docs/explanation/guarantees.md, such as durable writes.
 """
 
-from __future__ import annotations
-
 import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path

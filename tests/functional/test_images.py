@@ -3,8 +3,6 @@
 
 """Version detection and ACLs on the server of each supported image."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 

@@ -3,13 +3,11 @@
 
 """The leader keeps Kubernetes objects with lightkube, here against the lab's API server."""
 
-from __future__ import annotations
-
 import importlib
 import logging
 import threading
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -333,7 +331,7 @@ def test_failover_ends_the_wait_for_a_slow_request(server: Server):
 
 def growing(server: Server, *conditions: list[str], request: str = "2Gi") -> ClusterState:
     """Add claims of 1 GiB with conditions as ``TYPE=MESSAGE``; return the state an hour later."""
-    since = datetime.fromtimestamp(int(server.state.now_s), timezone.utc).isoformat()
+    since = datetime.fromtimestamp(int(server.state.now_s), UTC).isoformat()
     for name, texts in (*((f"data-{n}", e) for n, e in enumerate(conditions)), ("web", [CORRUPT])):
         found = [
             {"type": kind, "status": "True", "message": message, "lastTransitionTime": since}

@@ -3,8 +3,6 @@
 
 """A clean checkout packed by charmcraft's own parts, builder and linters, for each base."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -3,8 +3,6 @@
 
 """Image inspection, file ownership and services in a container with a real Pebble."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

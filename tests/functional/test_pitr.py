@@ -3,8 +3,6 @@
 
 """Point-in-time recovery with the worker, the pod agent and a real Redis."""
 
-from __future__ import annotations
-
 import contextlib
 import gzip
 import os

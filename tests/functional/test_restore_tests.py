@@ -3,8 +3,6 @@
 
 """Scheduled restore tests with the real pod agent and a real Redis."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from pathlib import Path

@@ -44,12 +44,12 @@ class Server(RedisServer):
     def wait_for(self, field: str, value: object) -> None:
         wait_until(lambda: self.info(field) == value, f"{field} is {value}")
 
-    def follow(self, primary: "Server") -> None:
+    def follow(self, primary: Server) -> None:
         """Unlike ``replicate``, wait only for the link, and add nothing to the stream."""
         self.do(f"REPLICAOF {HOST} {primary.port}")
         self.wait_for("master_link_status", "up")
 
-    def wait_for_view(self, server: "Server", field: str, value: object) -> None:
+    def wait_for_view(self, server: Server, field: str, value: object) -> None:
         """Wait until this Sentinel reports a value for a Redis."""
 
         def is_reported() -> bool:

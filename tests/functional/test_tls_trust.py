@@ -3,8 +3,6 @@
 
 """Certificate verification by the charm's clients, against a real Redis with TLS."""
 
-from __future__ import annotations
-
 import os
 import socket
 import ssl

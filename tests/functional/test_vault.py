@@ -3,8 +3,6 @@
 
 """A real Vault signs a unit's CSR, even with long application and model names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -6,8 +6,6 @@
 Sending a SET between the pop and the WAIT works around this.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import signal

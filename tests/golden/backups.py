@@ -3,8 +3,6 @@
 
 """Backups and continuous backup archives made by released charms, and the data they contain."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

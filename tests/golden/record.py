@@ -19,8 +19,6 @@ Four scenarios write a directory instead:
   volume. These get no placeholders, because ``source.json`` has a digest of the source's password.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import json

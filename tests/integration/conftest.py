@@ -8,8 +8,6 @@ its own options (``--model``, ``--keep-models``, …) and does not support Juju 
 and the pods must be able to reach each other by IP address.
 """
 
-from __future__ import annotations
-
 import secrets
 import shlex
 from collections.abc import Iterator

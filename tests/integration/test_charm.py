@@ -6,8 +6,6 @@
 The tests run in order and build on each other, so the run stops at the first failure.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import lzma

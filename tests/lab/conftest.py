@@ -3,8 +3,6 @@
 
 """Cluster fixtures for the tests that run the whole charm in the lab."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Generator, Iterator, Mapping
 from typing import Any

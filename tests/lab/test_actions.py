@@ -3,8 +3,6 @@
 
 """Actions and options on a running cluster."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

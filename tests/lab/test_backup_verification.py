@@ -3,8 +3,6 @@
 
 """Scheduled restore tests (backup-verify-schedule) against a real S3 server."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

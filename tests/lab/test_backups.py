@@ -6,14 +6,12 @@
 A restore discards newer writes, so the tests that check for lost writes come first.
 """
 
-from __future__ import annotations
-
 import json
 import secrets
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -136,7 +134,7 @@ def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
 @pytest.mark.very_long
 def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
     # Start the hooks' clock at noon, so that it passes neither midnight nor 02:00 by itself.
-    now, one_day = datetime.now(timezone.utc), timedelta(days=1)
+    now, one_day = datetime.now(UTC), timedelta(days=1)
     noon = now.replace(hour=12, minute=0) + one_day
     offset_days = (noon - now) / one_day
     cluster.model.settings({"days_ahead": offset_days})

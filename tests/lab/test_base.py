@@ -3,8 +3,6 @@
 
 """Refreshes to a charm that was packed for a different base."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

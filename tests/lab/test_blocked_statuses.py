@@ -3,8 +3,6 @@
 
 """Manual changes, and errors from Redis or Juju, show in the status."""
 
-from __future__ import annotations
-
 import pytest
 
 from lab.timeouts import scaled

@@ -3,8 +3,6 @@
 
 """A new deployment forms a working cluster and exposes no secrets."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 
 """Changes while a refresh from the latest release is paused, under client writes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 
 """The charm on the charmed-redis image, which defines its own Pebble services."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 
 """The stand-in for the Charmhub charm forms a working Redis and Sentinel cluster."""
 
-from __future__ import annotations
-
 import os
 import time
 

@@ -3,8 +3,6 @@
 
 """Clients that read slowly cannot exhaust a real memory limit."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

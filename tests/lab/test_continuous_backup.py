@@ -3,8 +3,6 @@
 
 """Continuous backup archives every write with its timestamp, despite faults."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

@@ -3,8 +3,6 @@
 
 """A unit with a corrupt AOF resyncs from its peers, or the operator truncates the file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

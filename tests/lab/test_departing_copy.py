@@ -3,8 +3,6 @@
 
 """A scale-down during which the remaining unit loses its data."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -7,8 +7,6 @@ The pods' search path includes the node's domain, where queries time out. DNS an
 for a few seconds, pod addresses are reused, and the namespace differs from the model name.
 """
 
-from __future__ import annotations
-
 import contextlib
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 
 """With trust, a drain counts a replaced pod only once it can take over."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path

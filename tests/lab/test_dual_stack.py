@@ -3,8 +3,6 @@
 
 """The charm on dual-stack and IPv6-only Kubernetes clusters."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

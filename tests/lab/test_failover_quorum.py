@@ -3,8 +3,6 @@
 
 """The failover-quorum option. ``make soak-quorum`` tests it under random faults."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

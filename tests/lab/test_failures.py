@@ -7,8 +7,6 @@ After each test, the cluster fixture asserts that the cluster recovers without h
 was lost, and that no hook failed. Single faults of the primary are in test_fault_matrix.py.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

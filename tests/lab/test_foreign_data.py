@@ -3,8 +3,6 @@
 
 """Volumes of a removed application, given to a new one of the same name in the same model."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 
 """Full volumes with failover-quorum, and the documented ways to recover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

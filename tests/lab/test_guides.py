@@ -3,8 +3,6 @@
 
 """Follows the tutorial and the two walk-throughs as a reader does, and checks their listings."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -6,8 +6,6 @@
 ``observability`` has the same test for the alerts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from itertools import dropwhile

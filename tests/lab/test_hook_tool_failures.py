@@ -3,8 +3,6 @@
 
 """The cluster recovers from hook tool failures without losing writes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

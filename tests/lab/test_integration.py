@@ -3,8 +3,6 @@
 
 """Runs tests/integration with the lab standing in for Juju."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

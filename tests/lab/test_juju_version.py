@@ -3,8 +3,6 @@
 
 """The lab's default Juju version satisfies the charm's ``assumes``."""
 
-from __future__ import annotations
-
 import operator
 from typing import Any
 

@@ -7,8 +7,6 @@ The baselines are ``redis-cli --rdb`` on the same replica, and a Redis start fro
 ``BACKUP_MB`` sets the data size.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -3,8 +3,6 @@
 
 """A single unit takes a lower ``memory`` after keys were deleted."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

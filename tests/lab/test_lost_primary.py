@@ -3,8 +3,6 @@
 
 """The primary is down, and no replica is eligible. Sentinel promotes none of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

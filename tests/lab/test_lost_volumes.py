@@ -3,8 +3,6 @@
 
 """After losing all volumes, the application blocks until data is restored or start-empty runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 
 """Node drains and paused refreshes, under client writes."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

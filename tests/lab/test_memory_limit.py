@@ -3,8 +3,6 @@
 
 """The memory limit of a running pod changes."""
 
-from __future__ import annotations
-
 import contextlib
 from pathlib import Path
 

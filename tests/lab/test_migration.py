@@ -3,8 +3,6 @@
 
 """An end-to-end migration from a standalone Redis to two units, under a random workload."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

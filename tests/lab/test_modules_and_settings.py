@@ -3,8 +3,6 @@
 
 """The modules and redis-conf options, with a real module and under client writes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

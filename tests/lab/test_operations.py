@@ -6,8 +6,6 @@
 The other files have the variants and the failures of each operation.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterable, Iterator

@@ -3,8 +3,6 @@
 
 """The charm on non-default images."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

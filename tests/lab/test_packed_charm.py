@@ -3,8 +3,6 @@
 
 """The output of `make pack` deploys and fails over without the source tree."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -3,8 +3,6 @@
 
 """Point-in-time recovery from an encrypted archive in a real S3 server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 

@@ -3,8 +3,6 @@
 
 """Durability of acknowledged writes when nodes lose power."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 
 """In-place refresh from the Charmhub charm."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import time

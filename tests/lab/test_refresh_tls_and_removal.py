@@ -3,8 +3,6 @@
 
 """One deployment of the latest release is refreshed, secured and removed, under client writes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

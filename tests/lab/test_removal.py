@@ -3,8 +3,6 @@
 
 """An application can be removed from every state, without ``--force``."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

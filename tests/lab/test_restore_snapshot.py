@@ -3,8 +3,6 @@
 
 """Manual recovery from an RDB snapshot, with the commands from the how-to guides."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -3,8 +3,6 @@
 
 """Refreshes from the latest release, and rollbacks to it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

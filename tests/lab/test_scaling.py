@@ -3,8 +3,6 @@
 
 """Scaling under writes, for each removal order and departed-event timing of Juju."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from threading import Event

@@ -3,8 +3,6 @@
 
 """The primary is partitioned while a third unit joins or leaves, and has no write guard."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 

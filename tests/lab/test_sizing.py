@@ -3,8 +3,6 @@
 
 """The options ``memory``, ``cpu`` and ``volume-size``, under writes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 
 """A standby of a standalone Redis, of the Charmhub charm, or of another application."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

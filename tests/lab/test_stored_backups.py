@@ -3,8 +3,6 @@
 
 """The backups and timelines of each release in ``tests/golden`` are listed and restored."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

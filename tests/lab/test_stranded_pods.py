@@ -3,8 +3,6 @@
 
 """A refresh with old pods in which Juju runs no more hooks."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -3,8 +3,6 @@
 
 """Server upgrades and rollbacks under writes; `make soak-versions` runs ten rounds."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import os

@@ -3,8 +3,6 @@
 
 """Without options, clients that have filled the volume get out by deleting or popping."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import subprocess

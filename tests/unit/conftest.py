@@ -1,7 +1,6 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-from __future__ import annotations
 
 import functools
 import importlib

@@ -3,8 +3,6 @@
 
 """The default image in ``metadata.yaml``, the manual and the lab."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

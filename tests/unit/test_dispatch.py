@@ -3,8 +3,6 @@
 
 """The ``dispatch`` script: skipped events, PYTHONPATH and the Python version check."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 
 """Refresh from the state that released charms stored, recorded in ``tests/golden``."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping

@@ -3,8 +3,6 @@
 
 """The ``redis`` charm library, against current and legacy providers."""
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 from collections.abc import Callable, Mapping

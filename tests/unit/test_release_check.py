@@ -25,7 +25,7 @@ soak:
 plain:
 \techo plain >>build/calls
 edit:
-\techo edited >>code.py
+\techo edited >>product.py
 tests:
 \tPYTHONPATH={ROOT} PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 {sys.executable} -m pytest $(ARGS)
 """
@@ -48,7 +48,7 @@ def git(root: Path, *args: str) -> None:
 def root(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setattr(release_check, "PARTS", FAKE_PARTS)
     (tmp_path / "docs").mkdir()
-    files = {"Makefile": MAKEFILE, ".gitignore": "/build/\n__pycache__/\n", "code.py": "1\n"}
+    files = {"Makefile": MAKEFILE, ".gitignore": "/build/\n__pycache__/\n", "product.py": "1\n"}
     for name, text in (files | {"docs/picture.svg": "", "README.md": ""}).items():
         (tmp_path / name).write_text(text)
     for command in (["init"], ["add", "."], ["commit", "-m", "First"]):
@@ -98,10 +98,10 @@ def test_failed_part_stops_no_other_and_is_repeated_with_its_seed(root: Path):
 
 def test_change_of_code_runs_a_part_again_with_a_fresh_seed(root: Path):
     check(root, ["soak"])
-    (root / "code.py").write_text("2\n")
+    (root / "product.py").write_text("2\n")
     assert not summarise(root, ["soak"])
     check(root, ["soak"])
-    git(root, "checkout", "code.py")
+    git(root, "checkout", "product.py")
     check(root, ["soak"])
     first, second, third = calls(root)
     assert first == third != second
@@ -128,7 +128,7 @@ def test_documents_and_commits_keep_the_tree(root: Path):
 
 
 def test_each_uncommitted_change_of_code_is_another_tree(root: Path):
-    code, trees = root / "code.py", {tree_digest(root)}
+    code, trees = root / "product.py", {tree_digest(root)}
     changes = (
         lambda: code.write_text("2\n"),
         lambda: code.chmod(0o755),
@@ -144,7 +144,7 @@ def test_each_uncommitted_change_of_code_is_another_tree(root: Path):
 def test_part_passes_on_neither_tree_if_the_code_changes_meanwhile(root: Path):
     check(root, ["edit"])
     assert not summarise(root, ["edit"])
-    git(root, "checkout", "code.py")
+    git(root, "checkout", "product.py")
     assert latest(root, "edit").problem == "was changed while it ran"
 
 

@@ -3,8 +3,6 @@
 
 """Tables that compare two charms' hook costs, with ratios and targets."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -69,7 +69,7 @@ def growth(small: Mapping[str, Costs], large: Mapping[str, Costs], data_ratio: f
         return f"{after / before:.1f}" + "!" * (after / before > data_ratio)
 
     rows = [
-        [step, *map(cell, astuple(small[step]), astuple(large[step]))]
+        [step, *map(cell, astuple(small[step]), astuple(large[step]), strict=True)]
         for step in small
         if step in large
     ]

@@ -3,8 +3,6 @@
 
 """What the clients of a workload saw during an operation, and whether that is good enough."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Sequence

@@ -7,7 +7,7 @@ import json
 import sys
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 from lab.client import cache
 from lab.packing import pack
@@ -75,7 +75,7 @@ def _copy_backup(info: Mapping[str, str], name: str, count: int) -> None:
         aws_access_key_id=info["access-key"],
         aws_secret_access_key=info["secret-key"],
     )
-    bucket, path, now = info["bucket"], info["path"], datetime.now(timezone.utc)
+    bucket, path, now = info["bucket"], info["path"], datetime.now(UTC)
     data, manifest = (
         client.get_object(Bucket=bucket, Key=f"{path}/{each}")["Body"].read()
         for each in (name, f"{name}.json")

@@ -3,8 +3,6 @@
 
 """Measures how long an operation makes a Redis unresponsive, also under load and a CPU limit."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import threading

@@ -7,8 +7,6 @@ A case is a generator that takes its options and a temporary folder, sets up wha
 measures, and yields reports. The runner prints them, and exits with 1 if one of them failed.
 """
 
-from __future__ import annotations
-
 import sys
 from argparse import ArgumentError, ArgumentParser, Namespace
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
@@ -17,15 +15,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 from lab import Model
 from trials.clients import table
 from trials.cluster import Cluster, ClusterError
-
-Deployment = TypeVar("Deployment", Cluster, Model)
-Side = TypeVar("Side")
-Value = TypeVar("Value")
 
 
 @dataclass(frozen=True)
@@ -34,7 +28,7 @@ class Report:
     has_failed: bool = False
 
 
-Reports = Generator[Report, None, None]
+Reports = Generator[Report]
 
 
 @dataclass(frozen=True)
@@ -64,7 +58,7 @@ def main(parser: ArgumentParser, case: Callable[[Namespace, Path], Reports]) -> 
 
 
 @contextmanager
-def destroying(deployment: Deployment) -> Iterator[Deployment]:
+def destroying[Deployment: (Cluster, Model)](deployment: Deployment) -> Iterator[Deployment]:
     """Destroy a cluster or a model after the block."""
     try:
         yield deployment
@@ -95,7 +89,7 @@ def run_action(
 # Measurement
 
 
-def alternate(
+def alternate[Side, Value](
     sides: Sequence[Side], turns: int, measure: Callable[[Side], Value]
 ) -> dict[Side, list[Value]]:
     """Measure each side once in a turn, and reverse the order after each turn to cancel drift."""

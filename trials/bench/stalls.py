@@ -3,8 +3,6 @@
 
 """Measure how long forks and slow commands block a standalone Redis: ``make bench-stalls``."""
 
-from __future__ import annotations
-
 import time
 from argparse import ArgumentParser, Namespace
 from collections.abc import Iterator, Sequence

@@ -13,13 +13,12 @@ import sys
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from trials.clients import wire
 from trials.clients.writer import Write
 
 CHUNK = 10_000
-T = TypeVar("T")
 
 _RESTORE_PAUSE_S = 0.1
 """Minimum time for which a restore pauses writes."""
@@ -37,7 +36,7 @@ class Gap:
         return self.end_s - self.start_s
 
 
-class RecordLog(Generic[T]):
+class RecordLog[T]:
     """Incrementally reads a client's log of JSON lines.
 
     Args:

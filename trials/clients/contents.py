@@ -3,8 +3,6 @@
 
 """Reads the value of a key in a form that is the same for every encoding and server version."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable
 

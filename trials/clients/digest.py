@@ -11,8 +11,6 @@ Keys and fields keep expiring, so two digests are compared as of the time when t
 finished. Items that expire before that time count as absent in both.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -6,8 +6,6 @@
 All clients connect to one name, reconnect at once, and repeat what was not answered.
 """
 
-from __future__ import annotations
-
 import errno
 import itertools
 import json

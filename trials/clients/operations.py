@@ -7,8 +7,6 @@ Key names start with their type, which avoids WRONGTYPE errors. Each type has fe
 operations build on each other and the data stays small.
 """
 
-from __future__ import annotations
-
 import hashlib
 import random
 import time

@@ -6,8 +6,6 @@
 redis-py's client post-processes many replies, in ways that assume a particular server version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -8,8 +8,6 @@ client. They parse RESP themselves, because redis-py drops some error codes and 
 connection errors.
 """
 
-from __future__ import annotations
-
 import json
 import queue
 import socket
@@ -201,7 +199,7 @@ class _Client:
                 login = logged_in(self._find(), wire.REDIS_PORT, self._access)
                 self._connection = self._cleanup.enter_context(login)
             self._connection.send(*(command.split() for command in STYLES[self._style]))
-        except (OSError, RefusedError):
+        except OSError, RefusedError:
             self._disconnect()
             raise
         if self._style == "plain":

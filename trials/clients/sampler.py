@@ -53,7 +53,7 @@ class State(Record):
     is_eligible: bool
 
     @classmethod
-    def parse(cls, at_s: float, unit: str, info: Mapping[str, str]) -> "State":
+    def parse(cls, at_s: float, unit: str, info: Mapping[str, str]) -> State:
         is_primary = info["role"] == "master"
         rewrite = info["aof_rewrite_in_progress"], info["aof_rewrite_scheduled"]
         is_written = rewrite == ("0", "0") and info["aof_last_bgrewrite_status"] == "ok"

@@ -6,8 +6,6 @@
 Its writer asks Sentinel for each write and soon gives up, so it finds a new primary first.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

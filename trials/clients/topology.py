@@ -174,7 +174,7 @@ class Probe:
         self._access = access or fetch_access(model, app)
         self._process: subprocess.Popen | None = None
 
-    def __enter__(self) -> "Probe":
+    def __enter__(self) -> Probe:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -67,7 +67,7 @@ class Access:
         return json.dumps({**asdict(self), **more})
 
     @classmethod
-    def from_mapping(cls, settings: Mapping[str, Any]) -> "Access":
+    def from_mapping(cls, settings: Mapping[str, Any]) -> Access:
         """Build the settings from parsed ``to_json`` output, ignoring extra keys."""
         return cls(
             name=settings["name"],
@@ -121,7 +121,7 @@ class _TlsConnection(redis.SSLConnection):
 
 
 def connect(
-    host: str, port: int, password: str | None, access: "Access | None" = None
+    host: str, port: int, password: str | None, access: Access | None = None
 ) -> redis.Redis:
     """Return a single-connection client for Redis or Sentinel.
 

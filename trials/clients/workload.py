@@ -7,8 +7,6 @@ The same seed gives the same commands for the same server version, except for ab
 It keeps no model of the data: compare two servers, or two times, with ``digest.py``.
 """
 
-from __future__ import annotations
-
 import enum
 import json
 import subprocess
@@ -33,7 +31,7 @@ _REFUSALS = ("NOREPLICAS", "read only replica")
 _HARMLESS = ("BUSYGROUP", "no such key", "source and destination objects are the same")
 
 
-class Outcome(str, enum.Enum):
+class Outcome(enum.StrEnum):
     DONE = "done"
     REFUSED = "refused"
     """The server is read-only or fenced."""
@@ -81,7 +79,7 @@ class Workload:
         commands = [("SELECT", self._dice.choice(DATABASES)), *operation.draw(self._dice)]
         try:
             outcome = _classify(operation.name, self._connection.attempt(commands))
-        except (redis.ConnectionError, redis.TimeoutError):
+        except redis.ConnectionError, redis.TimeoutError:
             outcome = Outcome.UNANSWERED
         self.outcomes[outcome] += 1
         return Sent(operation.name, outcome)

@@ -43,7 +43,7 @@ def status(*containers: str) -> dict[str, Any]:
 class Probe:
     """A fake topology probe; ``open`` lists the instances that are not closed yet."""
 
-    open: list["Probe"] = []
+    open: list[Probe] = []
 
     def __init__(self, model: Model, app: str, access: wire.Access):
         self.access = access

@@ -104,7 +104,7 @@ func (u *unit) startSentinel() {
 func (s *sentinel) monitor(primary *unit) {
 	s.primary, s.named, s.failover, s.knowsRedis[primary.id] = primary, primary, failover{}, true
 	for id := range s.servers {
-		s.servers[id] = server{health: health{pongAt: s.now, pendingSince: s.now}, changedAt: s.now, priority: 100, isPrimary: id == primary.id}
+		s.servers[id] = server{pongAt: s.now, pendingSince: s.now, changedAt: s.now, priority: 100, isPrimary: id == primary.id}
 		s.peers[id].reportedDownAt = 0
 	}
 }

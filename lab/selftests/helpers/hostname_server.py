@@ -1,7 +1,5 @@
 """A TCP server that replies with its pod's host name, and a client for it."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Callable
 

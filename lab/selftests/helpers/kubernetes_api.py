@@ -1,7 +1,5 @@
 """Kubernetes API requests sent from a unit of the probe charm."""
 
-from __future__ import annotations
-
 import json
 import shlex
 

@@ -1,7 +1,5 @@
 """Pods for tests that run inside a sandbox."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Runs a test function as the controller of a new sandbox."""
 
-from __future__ import annotations
-
 import functools
 import importlib
 import os

@@ -3,8 +3,6 @@
 
 """Loopback addresses reserved for this test process."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import sys

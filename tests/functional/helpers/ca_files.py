@@ -3,8 +3,6 @@
 
 """Realistic CA files. ``openssl verify`` accepts a certificate issued by ``ROOT`` with each."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Callable
 from pathlib import Path

@@ -3,8 +3,6 @@
 
 """The root filesystem of a node's command, with the fixed paths of the workload containers."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from pathlib import Path

@@ -6,8 +6,6 @@
 It runs in its own namespaces, chrooted into a temporary directory.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shlex

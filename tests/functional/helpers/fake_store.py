@@ -7,8 +7,6 @@ It implements S3 objects with arbitrary keys and checks no signatures. For Azure
 supports listing and the replies that a test injects.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hashlib

@@ -3,8 +3,6 @@
 
 """The lab images that tests run, and how the charm's adapters reach their servers."""
 
-from __future__ import annotations
-
 import pytest
 
 import constants as c

@@ -14,8 +14,6 @@ The API runs if there is a certificate ``api.pem`` beside ZONE. It lists the pod
 which maps their names to their statuses, or is ``"silent"`` or ``"forbidden"``.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 import ssl

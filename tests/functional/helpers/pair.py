@@ -3,8 +3,6 @@
 
 """A standby and the Redis it replicates from, with fault injection and data comparison."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

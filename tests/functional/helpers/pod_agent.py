@@ -3,8 +3,6 @@
 
 """Helpers shared by the pod agent tests."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

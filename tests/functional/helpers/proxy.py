@@ -3,8 +3,6 @@
 
 """A proxy between a pod agent and the servers that records, delays or answers commands."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import threading

@@ -9,8 +9,6 @@ Two things differ from a pod: the local servers are at the node's address instea
 and ``pebble notify`` appends to a file.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

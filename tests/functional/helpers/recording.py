@@ -3,8 +3,6 @@
 
 """Archives the replication stream of a real Redis in test-defined segments, and restores it."""
 
-from __future__ import annotations
-
 import contextlib
 import gzip
 import json

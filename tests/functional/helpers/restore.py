@@ -3,8 +3,6 @@
 
 """Backups made and restored by the pod agent, and the keys that encrypt them."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import subprocess

@@ -7,8 +7,6 @@ The times are those of a Kubernetes cluster with 1 GB of data. Each target is sc
 minute, at its own offset, so the latest samples of two units can contradict each other.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 
 """Source servers for standby tests, and helpers that play the charm's role."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import select

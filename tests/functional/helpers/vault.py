@@ -3,8 +3,6 @@
 
 """A real Vault from conda-forge, with the PKI role that the vault-k8s charm creates."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import subprocess

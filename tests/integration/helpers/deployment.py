@@ -3,8 +3,6 @@
 
 """Test access to a deployed application, through Juju and the pods' IP addresses."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 from collections.abc import Callable, Iterator, Mapping, Sequence

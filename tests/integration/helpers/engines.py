@@ -6,19 +6,15 @@
 pytest-operator supports only Juju 3.6. jubilant wraps the ``juju`` CLI and also supports 4.0.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Coroutine, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import jubilant
 from pytest_operator.plugin import OpsTest
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -140,7 +136,7 @@ class OperatorEngine:
         self._model = ops_test.model
         self._loop = loop
 
-    def _wait(self, work: Coroutine[Any, Any, T]) -> T:
+    def _wait[T](self, work: Coroutine[Any, Any, T]) -> T:
         return self._loop.run_until_complete(work)
 
     @property

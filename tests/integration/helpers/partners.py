@@ -3,8 +3,6 @@
 
 """Partner charms for the relation tests. They are local, so no test needs Charmhub."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from pathlib import Path

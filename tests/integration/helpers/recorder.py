@@ -3,8 +3,6 @@
 
 """An HTTP server that records requests from pods: logs, traces and object store calls."""
 
-from __future__ import annotations
-
 import ssl
 import threading
 from collections.abc import Iterator, Mapping

@@ -3,8 +3,6 @@
 
 """Clients that do not follow changes of their address."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 
 """Verifies the table of job queues and subscribers in docs/how-to/connect.md."""
 
-from __future__ import annotations
-
 import os
 import threading
 from collections.abc import Callable, Collection, Iterator

@@ -3,8 +3,6 @@
 
 """The documented example clients keep writing through switchovers and failovers."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from pathlib import Path

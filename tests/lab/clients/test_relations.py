@@ -6,8 +6,6 @@
 test_valkey_client.py has further tests of the ``valkey-client`` relation.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -7,8 +7,6 @@ With the primary Service, all four kinds of client are measured together. Withou
 each client, and they are measured one at a time so that they do not compete for CPU.
 """
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections import defaultdict

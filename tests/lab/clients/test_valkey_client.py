@@ -3,8 +3,6 @@
 
 """The ``valkey-client`` relation, with clients that write continuously under a key prefix."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import time

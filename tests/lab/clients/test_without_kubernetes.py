@@ -3,8 +3,6 @@
 
 """Without the Kubernetes API, clients get the primary's address through the relation."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from pathlib import Path

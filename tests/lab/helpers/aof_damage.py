@@ -3,8 +3,6 @@
 
 """Shell commands that damage the append-only file of a unit."""
 
-from __future__ import annotations
-
 from trials.cluster import Cluster
 
 FIND_AOF = "cd /var/lib/redis/appendonlydir; part=$(ls *.incr.aof | tail -n 1)"

@@ -3,8 +3,6 @@
 
 """Reads the continuous backup archive directly from the store, on the model's network."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

@@ -3,8 +3,6 @@
 
 """Helpers for tests of backup and restore."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 
 """Helpers for the local imitation of the charm on Charmhub; see charmhub-charm/README.md."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from lab.client import Model

@@ -3,8 +3,6 @@
 
 """A client that fills a queue or a store until it is refused, or empties it. It prints JSON."""
 
-from __future__ import annotations
-
 import functools
 import json
 import os

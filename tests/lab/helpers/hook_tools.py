@@ -3,8 +3,6 @@
 
 """Helpers for injected hook tool failures."""
 
-from __future__ import annotations
-
 from tests.lab.helpers.lab_cluster import Cluster
 
 

@@ -3,8 +3,6 @@
 
 """A deployment of the charm in its own lab model, under continuous client writes."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import json

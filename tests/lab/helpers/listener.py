@@ -3,8 +3,6 @@
 
 """Listens on the Redis and Sentinel ports, prints all received data, and never replies."""
 
-from __future__ import annotations
-
 import selectors
 import socket
 import sys

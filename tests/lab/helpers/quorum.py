@@ -3,8 +3,6 @@
 
 """Helpers for failover-quorum, including a double fault that promotes a stale replica."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass

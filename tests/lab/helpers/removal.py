@@ -3,8 +3,6 @@
 
 """Removes an application, and checks that it leaves nothing behind."""
 
-from __future__ import annotations
-
 from lab import Model, network, sandbox
 from lab.kubernetes.kinds import KINDS
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster

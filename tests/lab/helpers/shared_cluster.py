@@ -3,8 +3,6 @@
 
 """One cluster for all tests of a module."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

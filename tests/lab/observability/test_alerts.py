@@ -3,8 +3,6 @@
 
 """Metrics, dashboards and alerts, with a real Prometheus that scrapes a real cluster."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 
 """Log forwarding and charm tracing on a real cluster."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -7,8 +7,6 @@ For ``make soak-operations``, ``MINUTES`` sets the duration and ``PICTURE=FILE``
 dashboard.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable, Iterator

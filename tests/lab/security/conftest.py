@@ -3,8 +3,6 @@
 
 """The cluster of the security tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

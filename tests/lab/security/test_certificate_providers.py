@@ -3,8 +3,6 @@
 
 """A change of the certificate request, which the provider may accept or reject."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

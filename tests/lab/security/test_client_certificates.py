@@ -3,8 +3,6 @@
 
 """Mutual TLS (the tls-auth-clients option), under client writes."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from pathlib import Path

@@ -3,8 +3,6 @@
 
 """Custom ACL users, defined by the secret in the ``users`` option."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 
 """Access from outside Kubernetes through the ``expose-external`` option."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import subprocess

@@ -6,8 +6,6 @@
 The tests share one cluster: first without TLS, then with certificates from a CA charm.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

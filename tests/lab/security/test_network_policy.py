@@ -3,8 +3,6 @@
 
 """The charm works when only the traffic of the documented NetworkPolicy is allowed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 
 """``applications-without-tls``: clients with and without TLS write side by side."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

@@ -3,8 +3,6 @@
 
 """Password rotation while clients continuously write and log in."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

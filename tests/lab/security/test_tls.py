@@ -3,8 +3,6 @@
 
 """Enabling, renewing and disabling TLS from file resources, under client writes."""
 
-from __future__ import annotations
-
 import functools
 import json
 from collections.abc import Iterator

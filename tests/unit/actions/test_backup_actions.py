@@ -3,8 +3,6 @@
 
 """Backup and restore actions, schedules and statuses, with a fake job process."""
 
-from __future__ import annotations
-
 import json
 import logging
 import signal
@@ -438,7 +436,7 @@ def test_cancel_fails_without_running_job(juju: Juju):
 )
 def test_cancel_kills_job_unless_too_late(stored, jobs, monkeypatch, state, is_late):
     sent = []
-    monkeypatch.setattr(JOB, "signal", lambda by: sent.append(by) or True)
+    monkeypatch.setattr(JOB, "send_signal", lambda by: sent.append(by) or True)
     jobs.finish = None
     save_report(replace(RESTORE, state=state))
     with pytest.raises(testing.ActionFailed, match="Too late") if is_late else nullcontext():

@@ -3,8 +3,6 @@
 
 """How hooks manage the archiver process of continuous backup."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

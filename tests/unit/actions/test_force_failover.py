@@ -3,8 +3,6 @@
 
 """The ``force-failover`` action, with unit 0 as a primary that waits or is down."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 
 """The results of the ``status`` action."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 
 """Statuses and actions based on the pod agent's report on refreshes and pod placement."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

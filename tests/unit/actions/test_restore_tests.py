@@ -3,8 +3,6 @@
 
 """Scheduling of restore tests and reporting of their results."""
 
-from __future__ import annotations
-
 import json
 
 import pytest
@@ -33,7 +31,7 @@ class FakeTester:
         self.runs = False
         monkeypatch.setattr(TESTER, "start", self._start)
         monkeypatch.setattr(TESTER, "runs", lambda: self.runs)
-        monkeypatch.setattr(TESTER, "signal", lambda _: setattr(self, "runs", False))
+        monkeypatch.setattr(TESTER, "send_signal", lambda _: setattr(self, "runs", False))
 
     def _start(self, request: str) -> None:
         self.started.append(JobRequest.decode(request))

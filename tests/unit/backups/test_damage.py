@@ -3,8 +3,6 @@
 
 """Recovery windows around damaged segments; tests/functional/test_pitr.py finds real damage."""
 
-from __future__ import annotations
-
 import zlib
 
 import pytest

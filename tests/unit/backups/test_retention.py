@@ -3,8 +3,6 @@
 
 """``backup-retention`` applied to backups and archived segments."""
 
-from __future__ import annotations
-
 import itertools
 import tracemalloc
 

@@ -3,8 +3,6 @@
 
 """The backup job process; tests/functional/test_backups.py runs it against a real store."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import signal

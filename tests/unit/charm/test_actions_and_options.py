@@ -3,8 +3,6 @@
 
 """Config changes, actions and refresh checks, on the whole charm."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 
 """Users with custom ACL rules, from the ``users`` option and from relation requests."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 
 """Rollback on Juju 4, where the running charm sees only the older revision's options."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 
 """Options that widen access, alone and combined with an invalid option."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

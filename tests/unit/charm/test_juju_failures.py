@@ -3,8 +3,6 @@
 
 """Hook tool failures that the charm tolerates; any other failure fails the hook."""
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import Mock
 

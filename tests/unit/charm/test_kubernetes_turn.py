@@ -3,8 +3,6 @@
 
 """Which hooks talk to Kubernetes."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -3,8 +3,6 @@
 
 """The whole charm from bootstrap to steady state."""
 
-from __future__ import annotations
-
 import logging
 
 import pytest

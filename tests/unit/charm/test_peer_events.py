@@ -3,8 +3,6 @@
 
 """Peer relation events and unit removal, on the whole charm."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 

@@ -3,8 +3,6 @@
 
 """When Juju rejects a secret, the status gives the reason and the next hook retries."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import ops

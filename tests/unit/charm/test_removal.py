@@ -3,8 +3,6 @@
 
 """Whole hooks with the answers that Juju 3.6 gives while an application is removed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

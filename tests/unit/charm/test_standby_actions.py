@@ -3,8 +3,6 @@
 
 """The ``replicate-from`` option and the ``follow`` and ``promote-to-primary`` actions."""
 
-from __future__ import annotations
-
 import json
 import time
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 
 """The actions that issue and revoke credentials for standbys."""
 
-from __future__ import annotations
-
 import pytest
 from ops import testing
 

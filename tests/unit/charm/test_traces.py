@@ -3,8 +3,6 @@
 
 """The charm's tracing spans."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

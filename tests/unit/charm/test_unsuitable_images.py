@@ -3,8 +3,6 @@
 
 """Images that lack required programs or bring conflicting services."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import ops

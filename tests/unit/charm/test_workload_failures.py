@@ -3,8 +3,6 @@
 
 """The whole charm when Redis, Sentinel, Pebble or the volume fails."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import ops

@@ -3,11 +3,9 @@
 
 """The CSR on the ``certificates`` relation across refreshes, rejections and renewals."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import ops
 import pytest
@@ -171,7 +169,7 @@ def test_update_status_makes_up_for_a_missed_renewal(
     unit = Unit(Current)
     unit.sign(HOST)
     unit.run()
-    before, start = unit.requests(), datetime.now(timezone.utc) - age * LIFETIME
+    before, start = unit.requests(), datetime.now(UTC) - age * LIFETIME
     monkeypatch.setattr(tls.Certificate, "validity_start_time", start)
     monkeypatch.setattr(tls.Certificate, "expiry_time", start + LIFETIME)
     unit.update_status()

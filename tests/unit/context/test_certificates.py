@@ -3,8 +3,6 @@
 
 """Certificate validation, and fallback to the last valid certificate."""
 
-from __future__ import annotations
-
 import ssl
 import subprocess
 import time

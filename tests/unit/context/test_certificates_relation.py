@@ -3,8 +3,6 @@
 
 """The whole charm with a ``certificates`` provider."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 from pathlib import Path

@@ -3,8 +3,6 @@
 
 """Hostnames of units."""
 
-from __future__ import annotations
-
 import pytest
 
 from context import peers

@@ -3,8 +3,6 @@
 
 """Planned units, peer databags and user secrets."""
 
-from __future__ import annotations
-
 import datetime
 from unittest.mock import Mock
 
@@ -19,7 +17,7 @@ from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord
 META = {"name": "redis-k8s", "peers": {PEER_RELATION: {"interface": "redis-peers"}}}
 
 HOSTS = peers.Hosts("redis-k8s", "demo")
-NOW = datetime.datetime.now(datetime.timezone.utc)
+NOW = datetime.datetime.now(datetime.UTC)
 
 
 def test_goal_state_separates_staying_and_departing_units(monkeypatch):

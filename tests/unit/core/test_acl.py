@@ -3,8 +3,6 @@
 
 """System users and their storage in the credentials secret."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

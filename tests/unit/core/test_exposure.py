@@ -3,8 +3,6 @@
 
 """Parsing of the external access options."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 
 """Conversions of stored data. ``test_golden.py`` opens whole deployments."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -3,8 +3,6 @@
 
 """Validation and normalisation of config options."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 
 """Parsing of the ``modules`` and ``redis-conf`` options."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

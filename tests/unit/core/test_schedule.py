@@ -3,8 +3,6 @@
 
 """Parsing of backup schedules and retention."""
 
-from __future__ import annotations
-
 import pytest
 
 from core.parsers import schedule

@@ -3,8 +3,6 @@
 
 """When a corrupt AOF may be truncated."""
 
-from __future__ import annotations
-
 import pytest
 
 from core.values.pod import AofDamage

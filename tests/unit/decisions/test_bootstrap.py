@@ -3,8 +3,6 @@
 
 """Plans for bootstrap, service start and steady state."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 
 """Options that change while only some units have the new charm."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

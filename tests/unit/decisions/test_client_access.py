@@ -3,8 +3,6 @@
 
 """Users and databags of the ``redis`` relation, also with failing hooks."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -3,8 +3,6 @@
 
 """Reapplying the ACL rules of a client user whose password is unchanged."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

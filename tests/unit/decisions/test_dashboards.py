@@ -3,8 +3,6 @@
 
 """The Grafana dashboards and their relation data."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterator

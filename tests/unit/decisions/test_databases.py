@@ -3,8 +3,6 @@
 
 """The rolling restart that raises the number of databases."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

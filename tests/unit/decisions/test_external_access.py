@@ -3,8 +3,6 @@
 
 """Creation, addresses and removal of the external Services."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

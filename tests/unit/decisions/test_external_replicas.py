@@ -3,8 +3,6 @@
 
 """An external Redis as a replica, as the primary, and as the target of REPLICAOF."""
 
-from __future__ import annotations
-
 import ops
 import pytest
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 
 """Failovers and switchovers that the leader initiates."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 
 """Which data is foreign, when it is adopted, and what each unit does meanwhile."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

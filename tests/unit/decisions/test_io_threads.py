@@ -3,8 +3,6 @@
 
 """``io-threads``, which is safe with the strictest guarantees on some servers only."""
 
-from __future__ import annotations
-
 from unittest import mock
 
 import pytest

@@ -3,8 +3,6 @@
 
 """The leader's steps for the whole application."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

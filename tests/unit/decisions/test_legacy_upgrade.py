@@ -3,8 +3,6 @@
 
 """Choice of the primary after a refresh from the legacy charm."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 
 """A unit's steps for its own Redis and Sentinel."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

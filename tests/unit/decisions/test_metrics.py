@@ -3,8 +3,6 @@
 
 """Scrape jobs and alert rules, checked against the COS libraries."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import re

@@ -3,8 +3,6 @@
 
 """Password rotation: passwords in use stay valid for any order and failure of hooks."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -6,8 +6,6 @@
 To save time, the longest plans try only one kind of interruption per step.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from core.acl_policy import acl

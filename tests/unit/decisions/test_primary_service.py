@@ -3,8 +3,6 @@
 
 """Handling of the pod agent's report on the primary Service."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from ops import testing

@@ -3,8 +3,6 @@
 
 """Tracking which units run the new charm during a refresh."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from ops import testing
 

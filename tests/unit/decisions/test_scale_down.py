@@ -3,8 +3,6 @@
 
 """A departing unit's handover and shutdown."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

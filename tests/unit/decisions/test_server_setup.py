@@ -3,8 +3,6 @@
 
 """Rollout of the ``modules`` and ``redis-conf`` options."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

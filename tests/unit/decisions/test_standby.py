@@ -3,8 +3,6 @@
 
 """Becoming a standby, promotion, and the statuses on the way."""
 
-from __future__ import annotations
-
 import ops
 import pytest
 from msgspec.structs import replace

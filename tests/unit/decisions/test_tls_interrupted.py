@@ -6,8 +6,6 @@
 Each step gets only one kind of interruption, since all combinations would take minutes.
 """
 
-from __future__ import annotations
-
 import functools
 import pickle
 

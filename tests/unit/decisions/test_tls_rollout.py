@@ -3,8 +3,6 @@
 
 """TLS rollout: nodes trust each other for any order of hooks."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -3,8 +3,6 @@
 
 """Detecting the loss of all data, and starting empty afterwards."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 
 """RDB compatibility between versions, rollback limits and pre-refresh checks."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 
 """Users and responses of the ``valkey-client`` relation, also with failing hooks."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

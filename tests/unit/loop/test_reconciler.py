@@ -3,8 +3,6 @@
 
 """The reconcile loop: when a hook acts, waits, requeues or ends."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

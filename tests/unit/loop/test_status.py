@@ -3,8 +3,6 @@
 
 """Unit and application statuses: the state that causes each, and their precedence."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -3,8 +3,6 @@
 
 """The whole charm on the ``redis`` relation: users, secrets and databags."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 from unittest import mock

@@ -3,8 +3,6 @@
 
 """The whole charm on the ``valkey-client`` relation, read by the real requirer library."""
 
-from __future__ import annotations
-
 import json
 import warnings
 from typing import Any

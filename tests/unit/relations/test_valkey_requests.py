@@ -3,8 +3,6 @@
 
 """Parsing of ``valkey-client`` requests, including malformed ones."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import random

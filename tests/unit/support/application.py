@@ -7,8 +7,6 @@ Its nodes are always healthy unless their pod is down, which makes hooks cheap e
 hundreds of random orders. ``simulation.py`` extends it with replication and failover.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 
 """An in-memory object store, and helpers that fill it with segments and backups."""
 
-from __future__ import annotations
-
 import collections
 
 from msgspec.structs import asdict

@@ -3,8 +3,6 @@
 
 """A container stub for Pebble failures."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

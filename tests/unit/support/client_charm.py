@@ -3,8 +3,6 @@
 
 """A requirer charm that uses the redis library."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import ops

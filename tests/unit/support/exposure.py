@@ -3,8 +3,6 @@
 
 """States of an application that is exposed outside the cluster."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

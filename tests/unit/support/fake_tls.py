@@ -3,8 +3,6 @@
 
 """The fake cluster with TLS: a connection needs matching protocols and a trusted CA."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import Any

@@ -3,8 +3,6 @@
 
 """Failures of Juju's hook tools, and records of their use."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import ops

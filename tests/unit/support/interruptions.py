@@ -7,8 +7,6 @@ The scenario runs once undisturbed to list its steps, then once per step with an
 after that step.
 """
 
-from __future__ import annotations
-
 import itertools
 import pickle
 import random

@@ -6,8 +6,6 @@
 Each rule looks only at the state and the steps, independently of the planner's logic.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from core.state import ClusterState

@@ -7,8 +7,6 @@ Each unit has its own ``Context``. Databags, secrets and services persist betwee
 Sentinel come from the fake cluster.
 """
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import datetime
@@ -403,7 +401,7 @@ class Juju:
             self.cluster.redises[host(number)].peers = tuple(known["peers"])
 
     def _goal_state(self) -> hookcmds.GoalState:
-        now = datetime.datetime.now(datetime.timezone.utc)
+        now = datetime.datetime.now(datetime.UTC)
         units = {
             f"{APP}/{n}": hookcmds.Goal(status="dying" if n in self.dying else "active", since=now)
             for n in range(self.size)

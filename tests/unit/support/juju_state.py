@@ -3,8 +3,6 @@
 
 """The databags and secrets of a simulated application, and the clients related to it."""
 
-from __future__ import annotations
-
 import copy
 import functools
 import json

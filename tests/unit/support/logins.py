@@ -3,8 +3,6 @@
 
 """An in-memory model of the passwords that nodes accept and use."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 
 """Fake ACL users for tests of the whole charm."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any

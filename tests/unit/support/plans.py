@@ -3,8 +3,6 @@
 
 """Helpers to inspect plans and to build states for planner tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -6,8 +6,6 @@
 Its hooks run the charm's real reconcile loop and whole plan, and can be interrupted at any step.
 """
 
-from __future__ import annotations
-
 import copy
 import enum
 import functools

@@ -3,8 +3,6 @@
 
 """Cluster states for each stage of becoming a standby."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 
 """Builders of ``ClusterState`` values; tests start from a stable state and change it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

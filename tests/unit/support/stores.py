@@ -3,8 +3,6 @@
 
 """A fake object storage integrator and fake backup jobs."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import pytest

@@ -3,8 +3,6 @@
 
 """Helpers for tests of the whole charm."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from ops import testing

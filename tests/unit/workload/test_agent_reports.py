@@ -3,8 +3,6 @@
 
 """Parsing of the pod agent's reports."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

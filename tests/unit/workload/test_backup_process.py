@@ -3,8 +3,6 @@
 
 """Supervision of background processes, tested with real ones."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import logging
@@ -50,7 +48,7 @@ def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
         WORK.start(json.dumps({"folder": str(backup_process.FOLDER), "key": "secret"}))
 
     yield begin
-    WORK.signal(signal.SIGKILL)
+    WORK.send_signal(signal.SIGKILL)
     WORK.wait(10)
 
 
@@ -66,7 +64,7 @@ def process_id() -> int:
 
 def test_no_reports_or_logs_before_first_job():
     assert (backup_process.reports(), WORK.take_log()) == ((), [])
-    assert not WORK.signal(signal.SIGTERM)
+    assert not WORK.send_signal(signal.SIGTERM)
 
 
 def test_job_reports_outcome(start: Start):
@@ -86,7 +84,7 @@ def test_only_one_job_runs_at_a_time(start: Start):
     start("time.sleep(30)")
     with pytest.raises(JobError, match=f"^{messages.JOB_RUNS}$"):
         start("pass")
-    assert WORK.signal(signal.SIGTERM)
+    assert WORK.send_signal(signal.SIGTERM)
     WORK.wait(10)
     start("save_report(report.done(2))")
     assert wait_for_report().state is JobState.DONE

@@ -3,11 +3,9 @@
 
 """The Pebble adapter of one container."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
@@ -114,7 +112,7 @@ class OnDisk:
                 type=pebble.FileType.FILE,
                 size=file.stat().st_size,
                 permissions=0o600,
-                last_modified=datetime.fromtimestamp(file.stat().st_mtime, tz=timezone.utc),
+                last_modified=datetime.fromtimestamp(file.stat().st_mtime, tz=UTC),
                 user_id=None,
                 user=None,
                 group_id=None,

@@ -3,8 +3,6 @@
 
 """Rendered configuration files and Pebble layers."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -3,8 +3,6 @@
 
 """Parsing of Redis replies that are hard to provoke on a real server."""
 
-from __future__ import annotations
-
 import pytest
 
 import constants as c

@@ -137,7 +137,7 @@ func (c *segmenter) noteArrival(nowMS int64) {
 		// archiver cannot push untimedMS past maxUntimedMS.
 		c.untimedMS += min(sinceMS, maxUntimedMS/4)
 	}
-	c.pending = append(c.pending, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
+	c.pending = append(c.pending, segment.Flush{Offset: c.end().Offset, TimeMS: nowMS})
 	if c.untimedMS >= maxUntimedMS {
 		c.settleByArrival()
 	}

@@ -187,7 +187,7 @@ func decideStart(cluster *config.Cluster, f Facts, sentinels []topology.Sentinel
 	if f.SinceRequest > 0 {
 		memory.requestedAt = now.Add(-f.SinceRequest)
 	}
-	current := topology.Redis{Host: c, WrittenAt: now, Info: topology.Info{Role: topology.RoleReplica, Priority: 1, HasKeys: true}}
+	current := topology.Redis{Host: c, WrittenAt: now, Role: topology.RoleReplica, Priority: 1, HasKeys: true}
 	return Decide(&Snapshot{
 		Cluster:  cluster,
 		Volume:   Volume{Data: f.Data, MayStartEmpty: f.MayStartEmpty, IsLarge: f.ShouldYield},

@@ -28,11 +28,11 @@ func TestCrashedPrimaryYieldsOnlyToReplicaThatKeptUp(t *testing.T) {
 		for _, isLarge := range []bool{true, false} { // A small file turns out to load slowly.
 			cluster := &config.Cluster{Host: a, Peers: []string{a, b, c}, Limits: config.DefaultLimits}
 			stream := topology.Stream{ReplID: "x", Offset: 9}
-			own := topology.Redis{Reply: topology.Replied, MaxLag: 1, Info: topology.Info{Role: topology.RolePrimary, Stream: stream}}
+			own := topology.Redis{Reply: topology.Replied, MaxLag: 1, Role: topology.RolePrimary, Stream: stream}
 			memory := Decide(&Snapshot{Cluster: cluster, Process: Process{Started: now}, Redis: own}, Memory{}, now).Memory.AfterExit(false)
 			s := &Snapshot{Cluster: cluster, Volume: Volume{Data: topology.AOF, IsLarge: isLarge, WrittenAt: now}, Peers: &topology.Survey{
 				Began: now, Ended: now, Sentinels: []topology.Sentinel{reports(a, a), reports(b, a, withReplica(b, 1))},
-				Redis: []topology.Redis{{Host: b, Info: topology.Info{Role: topology.RoleReplica, Priority: 1, Stream: stream}}},
+				Redis: []topology.Redis{{Host: b, Role: topology.RoleReplica, Priority: 1, Stream: stream}},
 			}}
 			test.change(s, &memory)
 			has := func(d Decision, kind Kind) bool {

@@ -202,7 +202,7 @@ func TestChangeOfPodResourcesKeepsCharm(t *testing.T) {
 }
 
 func TestRefreshWithoutPartitionIsNotReported(t *testing.T) {
-	seen := observation{rollout: rollout{pods: podsOf("oon"), pause: config.PauseFirst}}
+	seen := observation{pods: podsOf("oon"), pause: config.PauseFirst}
 	if found := seen.refresh(); found != nil {
 		t.Errorf("%+v", found)
 	}

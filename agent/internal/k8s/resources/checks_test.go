@@ -120,7 +120,7 @@ func TestAgentDoesNotUndoValueThatItHasNotLearnedYet(t *testing.T) {
 }
 
 func TestMemoryIsRefusedBesideConstraint(t *testing.T) {
-	r := resizer{Check: sizing.Check{Cluster: &config.Cluster{MemoryBytes: gib}}}
+	r := resizer{Cluster: &config.Cluster{MemoryBytes: gib}}
 	r.Set.Spec.Template.Spec = constrained(t, `{"memory": "1Gi"}`)
 	found, err := r.syncResources(context.Background(), []sizing.Setting{{Resource: kube.Memory, Value: gib}})
 	expectResize(t, fmt.Sprint("error ", err), found, &sizing.Resize{Cause: sizing.Constraint, Amount: gib})

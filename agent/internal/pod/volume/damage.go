@@ -94,7 +94,7 @@ func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
 	output, _ := exec.Command(v.Server.AOFChecker(), aofEntryFile()).CombinedOutput()
 	for _, line := range analysed.FindAllString(string(output), -1) {
 		values := map[string]string{"filename": filepath.Base(last)}
-		for _, word := range strings.Fields(strings.ReplaceAll(line, ",", " ")) {
+		for word := range strings.FieldsSeq(strings.ReplaceAll(line, ",", " ")) {
 			if name, value, is := strings.Cut(word, "="); is {
 				values[name] = value
 			}

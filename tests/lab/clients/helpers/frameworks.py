@@ -8,8 +8,6 @@ Each program reads numbers from its standard input, sends each as a job or a mes
 With DEAD_NODE_SETTINGS in the environment it uses the settings of the guide, else the defaults.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -6,8 +6,6 @@
 Their packages are fetched and built once, into the cache.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import shutil

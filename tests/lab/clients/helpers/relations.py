@@ -3,8 +3,6 @@
 
 """Faults and checks shared by the tests of the redis and valkey-client relations."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Any

@@ -3,8 +3,6 @@
 
 """A client of the primary Service, and checks of its routing."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from pathlib import Path

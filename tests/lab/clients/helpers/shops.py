@@ -3,8 +3,6 @@
 
 """Deploys and inspects ``shop-charm``, a test client of the ``redis`` relation."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

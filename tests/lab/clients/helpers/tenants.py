@@ -3,8 +3,6 @@
 
 """Deploys and inspects ``tenant-charm``, a test client of the ``valkey-client`` relation."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

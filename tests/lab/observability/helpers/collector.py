@@ -3,8 +3,6 @@
 
 """A Prometheus configured from the ``metrics-endpoint`` databags, as prometheus-k8s does."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading

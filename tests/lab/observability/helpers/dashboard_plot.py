@@ -6,8 +6,6 @@
 Titles, units, thresholds and queries come from the charm's dashboard file.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 
 """Faults for a three-unit cluster, and the alerts that each must raise."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable
@@ -70,7 +68,7 @@ def _info(cluster: Cluster, unit: str, name: str) -> str:
     """Return a field of INFO, or an empty string if Redis is unreachable."""
     try:
         lines = cluster.ask(unit, "redis", "INFO everything")
-    except (LabError, RuntimeError):
+    except LabError, RuntimeError:
         return ""
     return next((line.split(":")[1] for line in lines if line.startswith(f"{name}:")), "")
 

@@ -6,8 +6,6 @@
 It accepts JSON at ``/loki/api/v1/push`` (from Pebble) and at ``/v1/traces`` (from ops).
 """
 
-from __future__ import annotations
-
 import json
 import ssl
 import sys

@@ -3,8 +3,6 @@
 
 """Runs VictoriaLogs, a Loki-compatible log server, at the version in ``victoria-logs``."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager

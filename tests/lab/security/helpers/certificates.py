@@ -3,8 +3,6 @@
 
 """Helpers for certificates issued through the ``certificates`` relation."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

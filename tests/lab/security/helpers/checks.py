@@ -3,8 +3,6 @@
 
 """Checks shared by the password and TLS tests."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 
 """Searches for leaked secrets, and probes the pods' ports without credentials."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -3,8 +3,6 @@
 
 """Helpers for mutual TLS: the tls-auth-clients option, and clients with a certificate."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 
 """Helpers that rotate passwords while clients continuously write and log in."""
 
-from __future__ import annotations
-
 import threading
 import time
 from pathlib import Path

@@ -3,8 +3,6 @@
 
 """Repetition of the security tests: once by default, ten times in ``make soak-security``."""
 
-from __future__ import annotations
-
 import os
 
 from lab.timeouts import scaled

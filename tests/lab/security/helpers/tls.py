@@ -3,8 +3,6 @@
 
 """Turning TLS on and off while clients write."""
 
-from __future__ import annotations
-
 import time
 
 from tests.lab.helpers.lab_cluster import APP, Cluster
