@@ -10,6 +10,8 @@ from typing import Any
 
 import pytest
 from cosl import LZMABase64
+from grafana_foundation_sdk.cog.encoder import JSONEncoder
+from grafana_foundation_sdk.models.dashboard import Dashboard
 from msgspec.structs import replace
 from ops import testing
 
@@ -50,10 +52,6 @@ def test_application_and_node_dashboards_exist():
 @pytest.mark.parametrize("stem", FILES)
 def test_dashboard_uses_only_known_grafana_fields(stem: str):
     """A round trip through Grafana's SDK drops any field that Grafana does not know."""
-    pytest.importorskip("grafana_foundation_sdk", reason="it needs Python 3.11")
-    from grafana_foundation_sdk.cog.encoder import JSONEncoder
-    from grafana_foundation_sdk.models.dashboard import Dashboard
-
     ours = json.loads(FILES[stem])
     theirs = json.loads(JSONEncoder().encode(Dashboard.from_json(ours)))
     assert list(differences(ours, theirs)) == []
