@@ -47,6 +47,7 @@ def _parser() -> argparse.ArgumentParser:
 
     deploy = add("deploy", _deploy, "charm", "app")
     deploy.add_argument("--num-units", type=int, default=1)
+    deploy.add_argument("--trust", action="store_true")
     refresh = add("refresh", _refresh, "app")
     refresh.add_argument("--path", required=True)
     for sub in (deploy, refresh):
@@ -76,6 +77,7 @@ def _deploy(model: Model, args: argparse.Namespace) -> None:
         config=config_flags(args.config),
         resources=resources,
         base=args.base,
+        trust=args.trust,
     )
 
 

@@ -50,6 +50,7 @@ jobs:
       matrix:
         include:
           - { juju: 3.6/stable, tls-files: "yes" }
+          - { juju: 3.6/stable, tls-files: "yes", args: --trust }
           # See docs/how-to/deploy.md#resources-on-juju-40.
           - { juju: 4.0/stable, tls-files: "no" }
     steps:
@@ -58,4 +59,4 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
       - run: make controller JUJU=${{ matrix.juju }}
-      - run: make integration TLS_FILES=${{ matrix.tls-files }}
+      - run: make integration TLS_FILES=${{ matrix.tls-files }} ARGS=${{ matrix.args }}

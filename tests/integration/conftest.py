@@ -34,6 +34,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--base", default=pack.DEFAULT_BASE, help="the base to pack the charms for")
     group.addoption(f"--{IMAGE}", help="the image to deploy, instead of the one in metadata.yaml")
     group.addoption("--tls-files", choices=("yes", "no"), default="yes", help="as in make pack")
+    group.addoption("--trust", action="store_true", help="deploy with trust")
     group.addoption("--client", choices=("jubilant", "operator"), default="jubilant")
     group.addoption("--juju", default="juju", help="the program that jubilant calls")
     group.addoption("--kubectl", default="kubectl", help="such as 'microk8s kubectl'")
@@ -86,6 +87,11 @@ def image(request: pytest.FixtureRequest) -> dict[str, str]:
     metadata = yaml.safe_load((ROOT / "metadata.yaml").read_text())
     upstream = metadata["resources"][IMAGE]["upstream-source"]
     return {IMAGE: request.config.getoption(f"--{IMAGE}") or upstream}
+
+
+@pytest.fixture(scope="module")
+def is_trusted(request: pytest.FixtureRequest) -> bool:
+    return request.config.getoption("--trust")
 
 
 @pytest.fixture(scope="module")

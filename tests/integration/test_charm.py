@@ -37,9 +37,10 @@ def test_three_units_form_cluster(
     image: dict[str, str],
     tls_files: dict[str, str],
     partner_charms: Path,
+    is_trusted: bool,
 ):
     _deploy(cluster, partner_charms, PARTNER)
-    cluster.engine.deploy(charm, APP, image | tls_files, 3)
+    cluster.engine.deploy(charm, APP, image | tls_files, 3, is_trusted)
     cluster.relate("valkey-client", PARTNER)
     cluster.wait_until_healthy(3)
 
@@ -293,6 +294,15 @@ def test_refresh_keeps_data(cluster: Deployment, charm: Path, image: dict[str, s
     assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
     assert _count(cluster) == 3
     _assert_first_address_serves(cluster, 5)
+
+
+def test_memory_option_sets_the_limit_of_every_unit(cluster: Deployment, is_trusted: bool):
+    if not is_trusted:
+        pytest.skip("The option needs --trust")
+    cluster.roll_out(lambda: cluster.engine.config(APP, {"memory": "500M"}))
+    limits = {cluster.client(unit).info("memory")["maxmemory"] for unit in cluster.addresses()}
+    assert len(limits) == 1 and 200 << 20 < limits.pop() < 500 << 20
+    assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
 
 
 def test_toggling_tls_keeps_data(

@@ -55,7 +55,7 @@ def test_integration_tests_pass_with_jubilant_on_lab(tmp_path: Path):
         command += [word for plugin in PLUGINS for word in ("-p", plugin)]
         command += [f"--model={model.name}", f"--juju={juju}", f"--kubectl={juju} kubectl"]
         command += [f"--charm={charm}", f"--basetemp={tmp_path / 'inner'}", "--timeout=600"]
-        command += [f"--partners={tmp_path}"]
+        command += [f"--partners={tmp_path}", "--trust"]
         process = model.spawn(
             command,
             cwd=ROOT,

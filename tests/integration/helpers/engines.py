@@ -36,7 +36,9 @@ class Engine(Protocol):
         """The model's Kubernetes namespace."""
         ...
 
-    def deploy(self, charm: Path, app: str, resources: Mapping[str, str], units: int) -> None: ...
+    def deploy(
+        self, charm: Path, app: str, resources: Mapping[str, str], units: int, trust: bool = False
+    ) -> None: ...
 
     def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None: ...
 
@@ -82,8 +84,10 @@ class JubilantEngine:
         """The model name without its controller prefix."""
         return str(self._juju.model).rpartition(":")[2]
 
-    def deploy(self, charm: Path, app: str, resources: Mapping[str, str], units: int) -> None:
-        self._juju.deploy(charm, app, resources=dict(resources), num_units=units)
+    def deploy(
+        self, charm: Path, app: str, resources: Mapping[str, str], units: int, trust: bool = False
+    ) -> None:
+        self._juju.deploy(charm, app, resources=dict(resources), num_units=units, trust=trust)
 
     def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None:
         self._juju.refresh(app, path=charm, resources=dict(resources))
@@ -143,8 +147,10 @@ class OperatorEngine:
     def namespace(self) -> str:
         return str(self._model.name)
 
-    def deploy(self, charm: Path, app: str, resources: Mapping[str, str], units: int) -> None:
-        more: Any = {"resources": dict(resources), "num_units": units}
+    def deploy(
+        self, charm: Path, app: str, resources: Mapping[str, str], units: int, trust: bool = False
+    ) -> None:
+        more: Any = {"resources": dict(resources), "num_units": units, "trust": trust}
         self._wait(self._model.deploy(charm, application_name=app, **more))
 
     def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None:
