@@ -6,6 +6,7 @@
 import contextlib
 import os
 import signal
+import socket
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -22,7 +23,10 @@ from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
+    delay_next_load,
+    fill,
     handover_lock,
+    remove_load_delay,
     switch_to_tls,
     wait_for_log,
     wait_for_sentinel_pings,
@@ -36,6 +40,7 @@ from tests.functional.helpers.real_cluster import (
 )
 from tests.functional.helpers.restore import start_on_image
 from trials import processes
+from trials.ca import CertificateAuthority
 from workload import redis_node
 
 FSYNC_FAILED = "cannot be fsynced"
@@ -428,6 +433,34 @@ def test_damage_report_names_corrupt_aof_file(node: Node, part, damage):
     damaged, total, name = astuple(start_damaged(node))[:3]
     assert name == path.name
     assert damaged == (512 if part == "*.incr.aof" else total)
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM], ids=["killed", "stopped"])
+def test_tls_client_that_disconnects_during_load_is_no_damage(node: Node, number: signal.Signals):
+    """Redis logs "unexpected eof" for such a client, as it does for a short file."""
+    fill(node)
+    keys = node.client().dbsize()
+    delay_next_load(node)
+    folder = f"{c.CONFIG_DIR}/served"
+    paths = CertificateAuthority("ca").issue(node.host).write(node.host_path(folder))
+    with node.host_path(c.REDIS_CONF).open("a") as conf:
+        conf.write(f"tls-port {c.PLAIN_PORT}\n")
+        conf.writelines(f"tls-{name} {folder}/{Path(path).name}\n" for name, path in paths.items())
+    node.kill("redis")
+    node.clear_logs()
+    node.start_redis()
+    wait_for_log(node, "Loading RDB")
+    socket.create_connection((node.host, c.PLAIN_PORT)).close()
+    wait_for_log(node, "unexpected eof")
+    os.kill(node.pid("redis"), number)
+
+    wait_until(
+        lambda: node.redis_status.damage or node.log("redis").count("Loading RDB") == 2,
+        "it decides",
+    )
+    assert node.redis_status.damage is None
+    remove_load_delay(node)
+    wait_until(lambda: node.client().dbsize() == keys, "the data is loaded")
 
 
 @pytest.mark.parametrize("has_snapshot", [False, True])
