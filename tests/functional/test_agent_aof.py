@@ -7,6 +7,7 @@ import contextlib
 import os
 import signal
 import socket
+import ssl
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -435,7 +436,9 @@ def test_damage_report_names_corrupt_aof_file(node: Node, part, damage):
     assert damaged == (512 if part == "*.incr.aof" else total)
 
 
-@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM], ids=["killed", "stopped"])
+@pytest.mark.parametrize(
+    "number", [signal.SIGKILL, signal.SIGTERM, signal.SIGABRT], ids=lambda each: each.name
+)
 def test_tls_client_that_disconnects_during_load_is_no_damage(node: Node, number: signal.Signals):
     """Redis logs "unexpected eof" for such a client, as it does for a short file."""
     fill(node)
@@ -444,14 +447,19 @@ def test_tls_client_that_disconnects_during_load_is_no_damage(node: Node, number
     folder = f"{c.CONFIG_DIR}/served"
     paths = CertificateAuthority("ca").issue(node.host).write(node.host_path(folder))
     with node.host_path(c.REDIS_CONF).open("a") as conf:
-        conf.write(f"tls-port {c.PLAIN_PORT}\n")
+        conf.write(f"tls-port {c.PLAIN_PORT}\ntls-auth-clients no\nloglevel verbose\n")
         conf.writelines(f"tls-{name} {folder}/{Path(path).name}\n" for name, path in paths.items())
     node.kill("redis")
     node.clear_logs()
     node.start_redis()
     wait_for_log(node, "Loading RDB")
-    socket.create_connection((node.host, c.PLAIN_PORT)).close()
-    wait_for_log(node, "unexpected eof")
+    address = (node.host, c.PLAIN_PORT)
+    socket.create_connection(address).close()
+    context = ssl.create_default_context(cafile=paths["ca-cert-file"])
+    with context.wrap_socket(socket.create_connection(address), server_hostname=node.host) as late:
+        late.sendall(b"PING\r\n")
+        late.recv(100)
+    wait_until(lambda: node.log("redis").count("unexpected eof") == 2, "Redis logs both clients")
     os.kill(node.pid("redis"), number)
 
     wait_until(

@@ -97,12 +97,12 @@ func (p *process) lines() []string {
 	return strings.Split(string(p.last.text), "\n")
 }
 
-// wasReadingVolume reports whether Redis may have given up loading the data on the volume. A killed one has not, and a full sync
-// that breaks off logs the same errors as a damaged file.
+// wasReadingVolume reports whether Redis may have given up loading the data on the volume. A killed or stopped one has not, and a
+// full sync that breaks off logs the same errors as a damaged file.
 func (p *process) wasReadingVolume() bool {
 	p.last.lock.Lock()
 	defer p.last.lock.Unlock()
-	return p.command.ProcessState.Exited() && !p.skipsVolume && !p.last.hasStarted
+	return p.hasFailed() && !p.skipsVolume && !p.last.hasStarted
 }
 
 // lastLogLine returns the server's last message, without the PID and timestamp.

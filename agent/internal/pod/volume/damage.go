@@ -44,8 +44,8 @@ var (
 // RecordDamage searches Redis's log lines for an error loading a data file, and reports to the charm how many bytes are unreadable.
 // A file that Redis rejects counts as damaged even if redis-check-aof accepts the file.
 func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
-	// Redis accepts clients while it loads, and OpenSSL's errors read like those of a file: "unexpected eof", "wrong signature".
-	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, "client connection") })
+	// Redis accepts clients while it loads, and OpenSSL's errors read like those of a file: "SSL routines::unexpected eof".
+	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, " routines:") })
 	first := slices.IndexFunc(lines, loadError.MatchString)
 	if first < 0 {
 		return false
