@@ -68,6 +68,22 @@ func changeInElection(change func(a, b, c *unit), cause string) func(w *world, a
 	}
 }
 
+// renewSlowly has the primary start a generation whose promises take long, and returns when its pause has ended.
+func (w *world) renewSlowly(primary, voter *unit, took time.Duration, whenPaused func()) {
+	voter.promiseLater()
+	w.before("PROMISE", func() { w.running.sleep(took) })
+	w.until(primary.redis.isPaused)
+	whenPaused()
+	w.until(func() bool { return !primary.redis.isPaused() })
+}
+
+// delayHellos sets the time until each Sentinel sends its next hello, which a pause blocks.
+func (w *world) delayHellos(by time.Duration) {
+	for _, u := range w.plannedUnits() {
+		u.sentinel.helloAt = w.now + by
+	}
+}
+
 func TestScriptsOfVoters(t *testing.T) {
 	runScripts(t, []script{
 		{"the record goes with the file", withQuorum, func(w *world, a, b, c *unit) {
@@ -240,12 +256,27 @@ func TestScriptsOfElections(t *testing.T) {
 			w.runFor(4 * second)
 			w.require(len(a.volume.record.Joined.Members) == 3 && len(w.leaving) == 2, "three members are left")
 		}},
-		{"a slow renewal leaves a fence", withQuorum, func(w *world, a, b, c *unit) {
-			b.promiseLater()
-			w.before("PROMISE", func() { w.running.sleep(2 * second) })
-			w.until(a.redis.isPaused)
-			w.until(func() bool { return !a.redis.isPaused() })
+		{"a slow renewal that no Sentinel has noticed refuses no write", withQuorum, func(w *world, a, b, c *unit) {
+			w.renewSlowly(a, b, 1600*ms, func() { w.delayHellos(3 * second) })
+			w.require(a.redis.acceptsWrites(), "the primary accepts writes")
+		}},
+		{"a slow renewal leaves a fence if a Sentinel will soon report it", withQuorum, func(w *world, a, b, c *unit) {
+			w.renewSlowly(a, b, 1600*ms, func() {
+				w.delayHellos(3 * second)
+				c.sentinel.helloAt, c.sentinel.servers[a.id].pendingSince = w.now, w.now
+			})
 			w.require(a.redis.guard >= config.StartGuard, "the primary is fenced")
+		}},
+		{"a slow renewal leaves a fence if a Sentinel is silent", withQuorum, func(w *world, a, b, c *unit) {
+			w.renewSlowly(a, b, 1600*ms, func() {
+				w.delayHellos(3 * second)
+				c.frozenUntil = c.lasting(5 * second)
+			})
+			w.require(a.redis.guard >= config.StartGuard, "the primary is fenced")
+		}},
+		{"a slow renewal leaves a fence if the Sentinels have reported it", withQuorum, func(w *world, a, b, c *unit) {
+			w.renewSlowly(a, b, 3200*ms, func() { w.delayHellos(0) })
+			w.require(!a.redis.acceptsWrites(), "the primary refuses writes")
 		}},
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"pod-agent/internal/config"
 )
@@ -122,6 +123,14 @@ func ParseKnownNodes(reply any) (nodes []KnownNode) {
 
 // ReportsDown reports whether this Sentinel reports the primary as sdown.
 func (s Sentinel) ReportsDown() bool { return slices.Contains(s.Flags, flagDown) }
+
+// DownMargin is the time that an agent needs to end a pause before a Sentinel reports the paused primary down.
+const DownMargin = 500 * time.Millisecond
+
+// IsNearlyDown reports whether this Sentinel reports the primary down within DownMargin, unless it gets a reply.
+func (s Sentinel) IsNearlyDown() bool {
+	return s.DownAfterMS-s.SilentMS < int(DownMargin.Milliseconds())
+}
 
 func (s Sentinel) IsFailingOver() bool { return slices.Contains(s.Flags, flagFailingOver) }
 

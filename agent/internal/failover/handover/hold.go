@@ -16,12 +16,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-const (
-	// sentinelTick exceeds the period of Sentinel's timer.
-	sentinelTick = 120 * time.Millisecond
-	// downMarginMS is how long before a Sentinel would report the paused target down the hold stops waiting for the clients.
-	downMarginMS = 500
-)
+// sentinelTick exceeds the period of Sentinel's timer.
+const sentinelTick = 120 * time.Millisecond
 
 var errNotElected = errors.New("it has not won the election")
 
@@ -117,7 +113,7 @@ func (o *hold) noteSentinel(ctx context.Context, host string, s topology.Sentine
 			poll.Go(func() { o.spreadPromotion(ctx, host) })
 		}
 	}
-	o.isNearlyDown = o.isNearlyDown || s.Recorded == target && s.DownAfterMS-s.SilentMS < downMarginMS
+	o.isNearlyDown = o.isNearlyDown || s.Recorded == target && s.IsNearlyDown()
 	// The pause blocks Sentinel's hello, and behind it the promotion, INFO and PING. Let them pass while no client is sent here.
 	seen, _ := s.Replica(target)
 	isBlocked := seen.PendingCommands > 0 && (host == o.executor || seen.SilentMS > o.cluster.PauseMS/2)

@@ -276,12 +276,22 @@ func (k *task) whilePaused(ctx context.Context, change func() error) error {
 			return len(now.OnlineUnits(c)) >= min(c.MinReplicas, len(info.OnlineUnits(c)))
 		})
 	}
-	// Suspend raised min-replicas-to-write. If the pause was short, restore the old value now. A long pause may have triggered a
-	// Sentinel failover. In that case writes stay blocked until the agent's supervisor loop finds them safe.
-	if poll.Since(pausedAt) < c.Pause() {
-		err = errlog.Join(err, redis.SetGuard(ctx, guard))
+	// A long pause may have triggered a Sentinel failover. Unless the Sentinels rule that out, the fence of Suspend stays until the
+	// control loop finds writes safe.
+	if poll.Since(pausedAt) < c.Pause() || err == nil && k.areSentinelsCalm(ctx) {
+		err = errlog.Join(err, redis.RestoreGuard(ctx, guard))
 	}
 	return errlog.Join(err, redis.Resume(ctx))
+}
+
+// areSentinelsCalm reports whether every Sentinel monitors this paused primary, and none will report it down before it resumes.
+func (k *task) areSentinelsCalm(ctx context.Context) bool {
+	ctx, cancel := context.WithDeadline(ctx, poll.Now().Add(topology.DownMargin/2))
+	defer cancel()
+	c, hosts := k.cluster, k.existing()
+	sentinels := node.QuerySentinels(ctx, c, hosts)
+	isAlarmed := func(s topology.Sentinel) bool { return !s.IsSteady(c.Host) || s.IsNearlyDown() }
+	return len(sentinels) == len(hosts) && !slices.ContainsFunc(sentinels, isAlarmed)
 }
 
 // report stores found as the current quorum status. Replicas pass nil. The charm and the exporter are informed when the primary
