@@ -278,19 +278,22 @@ func (k *task) whilePaused(ctx context.Context, change func() error) error {
 	}
 	// A long pause may have triggered a Sentinel failover. Unless the Sentinels rule that out, the fence of Suspend stays until the
 	// control loop finds writes safe.
-	if poll.Since(pausedAt) < c.Pause() || err == nil && k.areSentinelsCalm(ctx) {
+	if poll.Since(pausedAt) < c.Pause() || err == nil && redis.IsSuspended(ctx) && k.areSentinelsCalm(ctx) {
 		err = errlog.Join(err, redis.RestoreGuard(ctx, guard))
 	}
 	return errlog.Join(err, redis.Resume(ctx))
 }
 
-// areSentinelsCalm reports whether every Sentinel monitors this paused primary, and none will report it down before it resumes.
+// areSentinelsCalm reports whether every Sentinel monitors this paused primary, and none is about to report it down.
+// The flag "disconnected" is harmless: Sentinel reconnects when the pause has blocked its link for half of down-after.
 func (k *task) areSentinelsCalm(ctx context.Context) bool {
 	ctx, cancel := context.WithDeadline(ctx, poll.Now().Add(topology.DownMargin/2))
 	defer cancel()
 	c, hosts := k.cluster, k.existing()
 	sentinels := node.QuerySentinels(ctx, c, hosts)
-	isAlarmed := func(s topology.Sentinel) bool { return !s.IsSteady(c.Host) || s.IsNearlyDown() }
+	isAlarmed := func(s topology.Sentinel) bool {
+		return s.Recorded != c.Host || s.IsFailingOver() || s.ReportsDown() || s.IsNearlyDown()
+	}
 	return len(sentinels) == len(hosts) && !slices.ContainsFunc(sentinels, isAlarmed)
 }
 
