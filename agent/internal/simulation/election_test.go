@@ -267,6 +267,28 @@ func TestScriptsOfElections(t *testing.T) {
 			})
 			w.require(a.redis.guard >= config.StartGuard, "the primary is fenced")
 		}},
+		{"a renewal keeps the fence of a Sentinel", withQuorum, func(w *world, a, b, c *unit) {
+			w.renewSlowly(a, b, 500*ms, func() {
+				w.runFor(200 * ms)
+				a.redis.guard = config.FailoverGuard
+			})
+			w.require(a.redis.guard == config.FailoverGuard, "the primary is fenced")
+		}},
+		{"a slow renewal that fails leaves a fence", withQuorum, func(w *world, a, b, c *unit) {
+			w.renewSlowly(a, b, 1600*ms, func() {
+				w.delayHellos(4 * second)
+				closePorts(b, c)
+			})
+			w.require(a.redis.guard >= config.StartGuard, "the primary is fenced")
+		}},
+		{"a slow renewal leaves a fence if a Sentinel has switched", withQuorum, func(w *world, a, b, c *unit) {
+			w.renewSlowly(a, b, 1600*ms, func() {
+				w.delayHellos(4 * second)
+				c.sentinel.monitor(b)
+				c.sentinel.helloAt = never
+			})
+			w.require(a.redis.guard >= config.StartGuard, "the primary is fenced")
+		}},
 		{"a slow renewal leaves a fence if a Sentinel is silent", withQuorum, func(w *world, a, b, c *unit) {
 			w.renewSlowly(a, b, 1600*ms, func() {
 				w.delayHellos(3 * second)
