@@ -17,7 +17,7 @@ import pytest
 
 from lab.timeouts import scaled
 from tests.durations import Recorder, expected_s
-from tests.groups import GROUPS, group_of
+from tests.groups import GROUPS, GroupPlugin
 from tests.slices import SlicePlugin
 from tests.timing import Barrier, needs_real_timing
 
@@ -71,17 +71,12 @@ def pytest_configure(config: pytest.Config) -> None:
         config.stash[BARRIER] = Barrier(Path(config.option.basetemp).parent / "real-timing.lock")
     elif config.getoption("record", False):
         config.pluginmanager.register(Recorder())
+    if groups := config.getoption("group", None):
+        config.pluginmanager.register(GroupPlugin(groups))
     if (number := config.getoption("slice", None)) is not None:
         config.pluginmanager.register(SlicePlugin(number))
     if config.option.timeout is None:
         config.option.timeout = scaled(float(config.getini("timeout")))
-
-
-def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    groups = config.getoption("group")
-    if groups and collection_path.match("test_*.py"):
-        return group_of(str(collection_path.relative_to(config.rootpath))) not in groups or None
-    return None
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:

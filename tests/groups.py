@@ -4,6 +4,10 @@
 """The groups of ``make long GROUP=NAME``: the test files that concern one subject."""
 
 import re
+from collections.abc import Collection
+from pathlib import Path
+
+import pytest
 
 _PATHS = {
     "tools": r"selftests/|pack|releasing|integration",
@@ -23,3 +27,14 @@ GROUPS = tuple(_PATHS)
 
 def group_of(file: str) -> str:
     return next(name for name, pattern in _PATHS.items() if re.search(pattern, file))
+
+
+class GroupPlugin:
+    """Collects only the files of some groups. A conftest.py would affect only its own folder."""
+
+    def __init__(self, groups: Collection[str]) -> None:
+        self._groups = groups
+
+    def pytest_ignore_collect(self, collection_path: Path, config: pytest.Config) -> bool | None:
+        file = str(collection_path.relative_to(config.rootpath))
+        return collection_path.match("test_*.py") and group_of(file) not in self._groups or None

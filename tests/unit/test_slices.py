@@ -3,8 +3,12 @@
 
 import json
 import re
+import subprocess
+import sys
 from pathlib import Path
 from unittest.mock import Mock
+
+import pytest
 
 from tests.durations import Recorder, recorded
 from tests.groups import GROUPS, group_of
@@ -50,3 +54,13 @@ def test_every_group_has_files_and_is_documented():
     tests = Path(__file__).parents[1]
     found = {group_of(str(file.relative_to(tests))) for file in tests.glob("lab/**/test_*.py")}
     assert found == set(GROUPS) <= set(re.findall(r"`(\w+)`", (tests / "README.md").read_text()))
+
+
+@pytest.mark.hooks
+def test_group_applies_also_to_files_outside_of_tests():
+    own = "tests/unit/backups/test_retention.py"
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "--group=backups"]
+    listed = subprocess.check_output(
+        [*command, own, "trials/selftests"], cwd=Path(__file__).parents[2], text=True
+    )
+    assert set(re.findall(r"^(\S+)::", listed, re.MULTILINE)) == {own}
