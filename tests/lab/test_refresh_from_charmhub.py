@@ -301,19 +301,23 @@ SLOW: dict[str, Any] = {"profile": "field", "pod_start_s": START_S}
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("is_killed", [False, True])
-def test_writes_to_primary_promoted_by_old_sentinels_are_kept(is_killed: bool, tmp_path: Path):
+@pytest.mark.parametrize("fault", ["none", "killed", "missed"])
+def test_writes_to_primary_promoted_by_old_sentinels_are_kept(fault: str, tmp_path: Path):
     """With slow pod starts, the old Sentinels fail over mid-refresh without a databag update."""
     with Cluster("failed-over", tmp_path, hook_errors_only=True, **SLOW) as cluster:
         writers = start_early_writers(cluster, deploy_previous_charm(cluster, 3, f"{APP}/2"))
         cluster.until(writers.silent)
-        if is_killed:
+        if fault == "missed":
+            # Unit 0 never follows the new primary, as when that stops just after its promotion.
+            deaf = ("CONFIG SET replica-priority 0", "ACL SETUSER default -slaveof -replicaof")
+            assert run_commands(cluster.model, f"{APP}/0", "redis", *deaf) == ["OK", "OK"]
+        elif fault == "killed":
             # Each old Redis saves so slowly on shutdown that Pebble kills it.
             for unit in cluster.units():
                 delay = f"CONFIG SET rdb-key-save-delay {SAVE_US // KEYS}"
                 run_commands(cluster.model, unit, "redis", delay)
 
-        refresh(cluster, has_clock_skew=is_killed)
+        refresh(cluster, has_clock_skew=fault == "killed")
 
         assert_no_write_lost(cluster, writers)
         for writes in writers.written().values():

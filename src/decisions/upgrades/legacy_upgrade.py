@@ -35,9 +35,14 @@ def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> 
         return max(recent, key=lambda h: (times[h], -hosts.index(h)))
     # Offsets are comparable only within one replication ID, which each failover changes. Pods are
     # replaced in descending order, so the lowest-numbered unit ran last and has the newest ID.
-    latest = legacy_data[recent[0]].history
-    recent = [h for h in recent if legacy_data[h].history == latest]
-    return max(recent, key=lambda h: (legacy_data[h].offset, -hosts.index(h)))
+    offsets = {h: legacy_data[h].offset for h in recent}
+    same = [h for h in recent if legacy_data[h].history == legacy_data[recent[0]].history]
+    best = max(same, key=offsets.__getitem__)
+    # Or that unit missed the last failover. It then still has the ID of the former primary, and
+    # the promoted unit stopped between the two. A stale replica is not ahead in offset and time.
+    between = recent[: recent.index(same[-1])]
+    ahead = [h for h in between if offsets[h] > offsets[best] and times[h] > times[best]]
+    return max(ahead, key=offsets.__getitem__, default=best)
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:

@@ -43,6 +43,10 @@ NEWEST = {
     # Unit 2 was the primary, its pod was replaced first, and its clock is ahead.
     "latest replication ID": (H0, [(1000, "b", 50), (990, "b", 40), (1100, "a", 30)]),
     "offset of earlier ID": (H1, [(1000, "b", 40), (990, "b", 50), (1100, "a", 99)]),
+    # Unit 1 was promoted, and stopped before unit 0 followed it.
+    "missed failover": (H1, [(1000, "a", 30), (1007, "b", 40), (1000, "a", 30)]),
+    "stale replica, clock ahead": (H0, [(1000, "b", 30), (1100, "a", 20), (1000, "b", 30)]),
+    "stale replica, before a restart": (H0, [(1000, "b", 30), (900, "a", 99), (1000, "b", 30)]),
     # A Redis that was killed leaves no offset.
     "no offset, later": (H1, [(1000, "a", 10), (1500, "", 0), (900, "a", 20)]),
     "no offset, as late": (H0, [(1500, "a", 10), (1500, "", 0), (900, "a", 20)]),
