@@ -12,6 +12,7 @@ from tests.functional.helpers import vault
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.security.helpers.certificates import (
     CHARM,
+    EXTRA_SANS,
     ca_bundle,
     certificate_ids,
     enable_tls_with_provider,
@@ -32,8 +33,13 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
 
 
 def test_certificate_is_kept_when_provider_rejects_new_request(cluster: Cluster):
-    cluster.form(1)
+    # A replica and trust, so that each Service whose name is verified has an endpoint.
+    cluster.form(2)
+    cluster.model.trust(APP)
+    # With these names from the start, no second certificate is on its way when TLS is on.
+    cluster.model.config(APP, {"certificate-extra-sans": EXTRA_SANS})
     enable_tls_with_provider(cluster)
+    cluster.settle(2)
     before = certificate_ids(cluster)
 
     cluster.model.config("ca", {"refusal": "not today"})
@@ -44,8 +50,9 @@ def test_certificate_is_kept_when_provider_rejects_new_request(cluster: Cluster)
 
     cluster.model.config("ca", {"refusal": ""})
     wait_for_renewal(cluster, before, has_new_ca=False)
-    cluster.settle(1)
-    assert hostname_errors(cluster, ca_bundle(cluster)) == []
+    cluster.settle(2)
+    # Trust creates the last Services within about a minute.
+    cluster.until(lambda: hostname_errors(cluster, ca_bundle(cluster)), limit_s=SWITCH_LIMIT_S)
 
 
 def test_vault_signs_the_request_that_its_role_allows(cluster: Cluster, tmp_path: Path):

@@ -12,6 +12,7 @@ from tests.lab.security.helpers.checks import SWITCH_LIMIT_S, not_renewed, trans
 from tests.lab.security.helpers.leaks import run_python
 
 CHARM = Path(__file__).parents[1] / "ca-charm"
+EXTRA_SANS = "redis.example.com, 10.0.0.1"
 
 
 def enable_tls_with_provider(cluster: Cluster, days: int = 90) -> None:
@@ -20,8 +21,7 @@ def enable_tls_with_provider(cluster: Cluster, days: int = 90) -> None:
     cluster.model.integrate(f"{APP}:certificates", "ca:certificates")
     cluster.model.wait_idle()
     cluster.use_tls("not known yet", either=True)
-    more = "redis.example.com, 10.0.0.1"
-    cluster.model.config(APP, {"enable-tls": True, "certificate-extra-sans": more})
+    cluster.model.config(APP, {"enable-tls": True, "certificate-extra-sans": EXTRA_SANS})
     cluster.until(lambda: transport_mismatch(cluster, "tls"), limit_s=SWITCH_LIMIT_S)
     cluster.use_tls(ca_bundle(cluster))
 

@@ -4,6 +4,7 @@
 """Checks shared by the password and TLS tests."""
 
 import json
+import re
 import subprocess
 import sys
 import time
@@ -25,14 +26,27 @@ def longest_gap_s(cluster: Cluster, since_s: float) -> float:
 
 
 def acl_denials(cluster: Cluster) -> list[str]:
-    """Return the ACL LOG entries of every Redis and Sentinel."""
+    """Return the ACL LOG entries of every Redis and Sentinel, except those of an election."""
     found = []
     for unit in cluster.units():
         for kind in PORTS:
-            lines = [line for line in cluster.ask(unit, kind, "ACL LOG") if line]
-            if lines:
-                found.append(f"{unit} {kind}: {lines}")
+            log = "\n".join(cluster.ask(unit, kind, "ACL LOG"))
+            for entry in re.split(r"^count\n", log, flags=re.MULTILINE):
+                if entry.strip() and not _is_lockout(cluster, unit, kind, entry):
+                    found.append(f"{unit} {kind}: {entry.splitlines()}")
     return found
+
+
+def _is_lockout(cluster: Cluster, unit: str, kind: str, entry: str) -> bool:
+    """Whether a replica has tried a user that does not exist, as it must until it has joined.
+
+    A wrong password for the user of the present generation is a fault.
+    """
+    users = r"replication/(?:fenced|new|[^/\n]+/\d+)"
+    login = re.search(rf"^object\nAUTH\nusername\n({users})$", entry, re.MULTILINE)
+    if kind != "redis" or login is None:
+        return False
+    return login[1] not in cluster.ask(unit, kind, "ACL USERS")
 
 
 def credentials(cluster: Cluster) -> dict[str, str]:
