@@ -38,8 +38,9 @@ def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> 
     offsets = {h: legacy_data[h].offset for h in recent}
     same = [h for h in recent if legacy_data[h].history == legacy_data[recent[0]].history]
     best = max(same, key=offsets.__getitem__)
-    # Or that unit missed the last failover. It then still has the ID of the former primary, and
-    # the promoted unit stopped between the two. A stale replica is not ahead in offset and time.
+    # Unless it has missed a failover: the primary stopped, and so did its successor before this
+    # unit followed. The successor is then between two units with the former ID, and ahead of them.
+    # Offset and time must both say so, since a restart resets the one and clocks may differ.
     between = recent[: recent.index(same[-1])]
     ahead = [h for h in between if offsets[h] > offsets[best] and times[h] > times[best]]
     return max(ahead, key=offsets.__getitem__, default=best)
