@@ -839,3 +839,25 @@ def test_replicas_sync_data_whose_file_fits_although_its_memory_does_not(form):
     measurements = cluster.primary_node.log("redis").count("the data is measured")
     assert client.info()["sync_full"] <= syncs + 2 + measurements
     assert_no_rewrite_has_failed(cluster)
+
+
+@pytest.mark.extended
+def test_replica_without_a_link_starts_no_rewrite_that_cannot_fit(form):
+    cluster = form()
+    primary, replica = cluster.primary_node, cluster.replica_nodes[0]
+    for number in range(VOLUME_BYTES * 3 // 4 // MIB):
+        primary.client().set(str(number), os.urandom(MIB))
+    assert primary.client().wait(2, 10_000) == 2
+    # The new process keeps its AOF off until it has measured the data, which this delays.
+    settings = (*replica.config.settings, ("rdb-key-save-delay", "1000000"))
+    replica.config = replace(replica.config, settings=settings)
+    replica.write_files()
+    replica.restart_redis()
+    wait_for_log(replica, "without loading local data")
+    wait_until(replica.has_stream, "the replica is in sync")
+
+    primary.kill("redis")
+    wait_until(lambda: not replica.has_stream(), "the link is down")
+    replica.wait_for_check()
+    assert not replica.client().info()["aof_enabled"]
+    assert_no_rewrite_has_failed(cluster)

@@ -163,8 +163,7 @@ func (t *tick) holdsAOF() bool {
 		return false
 	case t.isSizeInDoubt() || t.needsReplacement(t.dataBytes()):
 	case t.since(m.triedAt) < minVolumeRetry: // The space of the deleted files may not count as free yet.
-	case !m.isSuspended && r.Link != topology.LinkUp:
-		return false
+	case !m.isSuspended && r.Link != topology.LinkUp: // The data is measured once the link is back, as after a handover.
 	default:
 		if primary := t.primary(); primary != nil && primary.IsPrimary() && !(m.isSuspended && primary.IsFenced()) {
 			t.Memory.volume.hasJustFailed = true

@@ -56,7 +56,7 @@ func (m Memory) StopsGrowth() bool {
 // AllowsAutoRewrites reports whether the volume has room for any rewrite that Redis may start by itself.
 func (m Memory) AllowsAutoRewrites() bool { return m.volume.rewrite.allowsAutoRewrites }
 
-// IsShortOfRoom reports whether growth would soon stop if this unit were the primary.
+// IsShortOfRoom reports whether growth may soon stop if this unit were the primary. A rewrite can make that true for a moment.
 func (m Memory) IsShortOfRoom() bool { return m.volume.rewrite.isShort }
 
 // stopBelow returns the free space below which growth may stop.
@@ -84,10 +84,8 @@ func (t *tick) watchRewrites() {
 	needed := 2*size + 2*t.fullBelow()
 	m.allowsAutoRewrites = v.FreeBytes >= needed+autoRewriteMargin
 
-	// The space that a rewrite takes comes back.
-	isSettled := !r.AOFEnabled || t.since(m.rewritingAt) >= rewriteGrace
-	isBlocked := v.FreeBytes < size+t.fullBelow()*3/2
-	m.isShort = isBlocked && v.FreeBytes < v.SizeBytes/4 && (isSettled || m.isShort)
+	isSettled := t.isSpaceSettled()
+	m.isShort = v.FreeBytes < min(size+t.fullBelow()*3/2, v.SizeBytes/4)
 	if m.stopsGrowth = m.isShort && v.FreeBytes < v.stopBelow() && (isSettled || m.stopsGrowth); m.stopsGrowth {
 		m.stoppedAt = t.now
 	}
@@ -111,6 +109,11 @@ func (t *tick) watchRewrites() {
 	default:
 		m.pause = 0
 	}
+}
+
+// isSpaceSettled reports whether the space that the last rewrite took has come back.
+func (t *tick) isSpaceSettled() bool {
+	return !t.Redis.AOFEnabled || t.since(t.Memory.volume.rewrite.rewritingAt) >= rewriteGrace
 }
 
 // takeSample notes the size of each new base file, and the result of each measurement.

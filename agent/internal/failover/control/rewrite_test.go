@@ -258,3 +258,39 @@ func TestReplicaWhoseDataFitsOnlyCompressedReplacesItsAOF(t *testing.T) {
 		t.Error("the AOF is not replaced")
 	}
 }
+
+func TestReplicaWithoutALinkStartsNoRewriteThatMayNotFit(t *testing.T) {
+	u := withFree(t, b, 0)
+	u.hold(1000, 800)
+	u.Redis.AOFEnabled, u.Redis.Priority, u.Redis.Link = false, config.NotEligible, topology.LinkDown
+	if u.decides(EnableAOF) || u.decides(Stop) {
+		t.Error("the replica does not wait for its link")
+	}
+	if u.hold(100, 800); !u.decides(EnableAOF) {
+		t.Error("a rewrite that fits does not start")
+	}
+}
+
+func TestReplicaClaimsNoRoomJustAfterARewrite(t *testing.T) {
+	u := withData(t, b, 780, 0)
+	u.Redis.AOFRewriting = true
+	u.tick(nil)
+	u.hold(780, 780)
+	u.noteMeasurement(780)
+	u.Redis.AOFRewriting = false
+	if u.tick(nil); !u.memory.IsShortOfRoom() {
+		t.Error("the primary would hand over to a replica that has no more room")
+	}
+}
+
+func TestPrimaryAwaitsTheSpaceOfItsOldAOFBeforeItHandsOver(t *testing.T) {
+	u := withData(t, a, 460, 790)
+	u.Sentinel = reports(a, a, withReplica(b, config.Eligible), withReplica(c, config.Eligible))
+	u.Sentinel.DownAfterMS, u.memory.volume.rewrite.rewritingAt = 2000, u.now
+	if u.decides(HandOver) {
+		t.Error("it hands over at once")
+	}
+	if u.now = u.now.Add(rewriteGrace); !u.decides(HandOver) {
+		t.Error("it does not hand over")
+	}
+}
