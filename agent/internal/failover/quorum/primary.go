@@ -278,23 +278,32 @@ func (k *task) whilePaused(ctx context.Context, change func() error) error {
 	}
 	// A long pause may have triggered a Sentinel failover. Unless the Sentinels rule that out, the fence of Suspend stays until the
 	// control loop finds writes safe.
-	if poll.Since(pausedAt) < c.Pause() || err == nil && redis.IsSuspended(ctx) && k.areSentinelsCalm(ctx) {
+	if poll.Since(pausedAt) < c.Pause() || err == nil && redis.IsSuspended(ctx) && k.rulesOutFailover(ctx) {
 		err = errlog.Join(err, redis.RestoreGuard(ctx, guard))
 	}
 	return errlog.Join(err, redis.Resume(ctx))
 }
 
-// areSentinelsCalm reports whether every Sentinel monitors this paused primary, and none is about to report it down.
-// The flag "disconnected" is harmless: Sentinel reconnects when the pause has blocked its link for half of down-after.
-func (k *task) areSentinelsCalm(ctx context.Context) bool {
+// rulesOutFailover reports whether every Sentinel monitors this paused primary, and none has set s_down or is about to. It logs
+// each that does not. The flag "disconnected" is harmless: Sentinel reconnects when a pause has blocked its link for half of
+// down-after.
+func (k *task) rulesOutFailover(ctx context.Context) bool {
 	ctx, cancel := context.WithDeadline(ctx, poll.Now().Add(topology.DownMargin/2))
 	defer cancel()
 	c, hosts := k.cluster, k.existing()
-	sentinels := node.QuerySentinels(ctx, c, hosts)
-	isAlarmed := func(s topology.Sentinel) bool {
-		return s.Recorded != c.Host || s.IsFailingOver() || s.ReportsDown() || s.IsNearlyDown()
+	sentinels, causes := node.SurveySentinels(ctx, c, hosts)
+	for _, s := range sentinels {
+		switch {
+		case s.Recorded != c.Host || s.IsFailingOver():
+			causes[s.Host] = errors.New("it has begun a failover, or names another primary")
+		case s.ReportsDown() || s.IsNearlyDown():
+			causes[s.Host] = errors.New("it has set s_down for this primary, or is about to")
+		}
 	}
-	return len(sentinels) == len(hosts) && !slices.ContainsFunc(sentinels, isAlarmed)
+	for _, host := range hosts {
+		errlog.Warn(causes[host], "quorum: the fence stays after a long pause, since a Sentinel may fail over", "sentinel", host)
+	}
+	return len(causes) == 0
 }
 
 // report stores found as the current quorum status. Replicas pass nil. The charm and the exporter are informed when the primary
