@@ -51,8 +51,11 @@ def test_certificate_is_kept_when_provider_rejects_new_request(cluster: Cluster)
     cluster.model.config("ca", {"refusal": ""})
     wait_for_renewal(cluster, before, has_new_ca=False)
     cluster.settle(2)
-    # Trust creates the last Services within about a minute.
-    cluster.until(lambda: hostname_errors(cluster, ca_bundle(cluster)), limit_s=SWITCH_LIMIT_S)
+    services = {f"{APP}-primary", f"{APP}-replicas"}
+    cluster.until(
+        lambda: sorted(services - cluster.model.objects("services").keys()), limit_s=SWITCH_LIMIT_S
+    )
+    assert hostname_errors(cluster, ca_bundle(cluster)) == []
 
 
 def test_vault_signs_the_request_that_its_role_allows(cluster: Cluster, tmp_path: Path):
