@@ -21,7 +21,7 @@ SKEW_S = 600.0
 
 
 def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> str | None:
-    """Return the host with the newest data, or None if no host has data."""
+    """Return the host with the newest data, or None if none has data. In a tie, the first."""
     times = {h: time_s for h in hosts if (time_s := legacy_data[h].time_s)}
     if not times:
         return None
@@ -32,7 +32,7 @@ def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> 
         last = next((legacy_data[h].primary for h in hosts if legacy_data[h].primary), None)
         if last in recent:
             return last
-        return max(recent, key=lambda h: (times[h], -hosts.index(h)))
+        return max(recent, key=times.__getitem__)
     # Offsets are comparable only within one replication ID, which each failover changes. Pods are
     # replaced in descending order, so the lowest-numbered unit ran last and has the newest ID.
     offsets = {h: legacy_data[h].offset for h in recent}
