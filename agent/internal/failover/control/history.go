@@ -149,7 +149,7 @@ func (t *tick) mustSuspendAOF() bool {
 	return isFenced && isRunningOut && v.FileBytes-m.bytesAtFence >= t.fullBelow()/16 && !r.HasDiskError
 }
 
-// holdsAOF reports whether the AOF must stay off, because its first rewrite would not fit.
+// holdsAOF reports whether the AOF must stay off, because its first rewrite may not fit.
 func (t *tick) holdsAOF() bool {
 	r, m := &t.Redis, &t.Memory.history
 	switch {
@@ -163,7 +163,9 @@ func (t *tick) holdsAOF() bool {
 		return false
 	case t.isSizeInDoubt() || t.needsReplacement(t.dataBytes()):
 	case t.since(m.triedAt) < minVolumeRetry: // The space of the deleted files may not count as free yet.
-	case !m.isSuspended && r.Link != topology.LinkUp: // The data is measured once the link is back, as after a handover.
+	case !m.isSuspended && r.Link != topology.LinkUp:
+		// The data is measured once the link is back. Without an old file, this may be the last chance for a copy on disk.
+		return t.Volume.FileBytes > 0
 	default:
 		if primary := t.primary(); primary != nil && primary.IsPrimary() && !(m.isSuspended && primary.IsFenced()) {
 			t.Memory.volume.hasJustFailed = true

@@ -269,6 +269,9 @@ func TestReplicaWithoutALinkStartsNoRewriteThatMayNotFit(t *testing.T) {
 	if u.hold(100, 800); !u.decides(EnableAOF) {
 		t.Error("a rewrite that fits does not start")
 	}
+	if u.hold(1000, 0); !u.decides(EnableAOF) {
+		t.Error("the volume stays without a copy, although the data may compress")
+	}
 }
 
 func TestReplicaClaimsNoRoomJustAfterARewrite(t *testing.T) {
@@ -291,6 +294,15 @@ func TestPrimaryAwaitsTheSpaceOfItsOldAOFBeforeItHandsOver(t *testing.T) {
 		t.Error("it hands over at once")
 	}
 	if u.now = u.now.Add(rewriteGrace); !u.decides(HandOver) {
+		t.Error("it does not hand over")
+	}
+}
+
+func TestScheduledRewriteDoesNotDelayAHandoverForRoom(t *testing.T) {
+	u := withData(t, a, 460, 790)
+	u.Sentinel = reports(a, a, withReplica(b, config.Eligible), withReplica(c, config.Eligible))
+	u.Sentinel.DownAfterMS, u.Redis.AOFRewriteDue = 2000, true
+	if !u.decides(HandOver) {
 		t.Error("it does not hand over")
 	}
 }

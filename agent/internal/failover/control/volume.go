@@ -178,7 +178,9 @@ func (t *tick) handOverForRoom() {
 		if !r.IsFenced() || t.since(m.volume.lacking.since) < volumeHandoverDelay || !slices.ContainsFunc(t.Sentinel.Replicas, isTarget) {
 			return
 		}
-	case !m.IsShortOfRoom() || !t.isSpaceSettled() || t.Volume.FreeBytes >= t.Volume.SizeBytes/9*2 || t.needsMeasurement():
+	case !m.IsShortOfRoom() || t.Volume.FreeBytes >= t.Volume.SizeBytes/9*2 || t.needsMeasurement():
+		return
+	case !t.isSpaceSettled() && !r.AOFRewriteDue: // A rewrite that is only scheduled takes no space, and may never start.
 		return
 	case t.since(m.volume.soughtRoomAt) < time.Second || t.peers() == nil:
 		return
