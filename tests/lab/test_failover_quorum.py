@@ -183,7 +183,9 @@ def test_toggling_quorum_and_scaling_cause_no_error_replies(cluster: Cluster):
 def test_quorum_is_inactive_below_three_units(cluster: Cluster):
     cluster.model.remove_unit(APP, 2)
     cluster.settle(1)
-    cluster.wait_for_status(APP, "active", "it needs three units")
+    cluster.wait_for_status(APP, "active", "")
+    output = cluster.model.run(cluster.leader(), "status").results["failover-quorum"]
+    assert "not in effect: it needs three units" in output
     cluster.kill_server(cluster.primary(), "redis")
     cluster.model.add_unit(APP, 2)
     cluster.settle(3)

@@ -96,9 +96,11 @@ def test_script_that_answers_busy_is_not_killed(trio: Cluster):
 
 
 def test_links_outlast_replicas_that_stall_after_their_primary(trio: Cluster):
+    """Replicas receive a slow write when the primary has finished it, and take as long."""
     with undisturbed(trio, "replicas-") as primary:
         replicas = trio.replicas()
-        block(trio, primary, 12)
+        block(trio, primary, 12, "slow")
+        trio.until(lambda: [u for u in replicas if trio.ask(u, "redis", "GET slow") != ["done"]])
         for unit in replicas:
             trio.model.freeze(unit, "redis", wire.SERVER)
         time.sleep(12)
