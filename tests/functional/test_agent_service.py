@@ -213,8 +213,7 @@ def test_service_moves_in_one_change_although_agent_is_killed(server: Server, la
 
     with as_target(server, has_trust=False):
         server.api.changed = after_write
-        announce_promotion(server, PROMOTION_CHANNEL)
-        server.set_primary(0)
+        promote_when_prepared(server)
         assert killed.wait(TIMEOUT_S)
     assert selectors == [NARROWED, NARROWED, NARROWED, AT_REST][:last_step]
     server.node.set(host=HOSTS[1])
@@ -240,8 +239,7 @@ def test_only_labels_move_where_narrowing_is_unsafe(server: Server, reason: str)
         elif reason == "deadline":
             server.model_operator = "gone"
         server.api.changed = lambda: selectors.append(server.selector())
-        announce_promotion(server, PROMOTION_CHANNEL)
-        server.set_primary(0)
+        promote_when_prepared(server)
         server.wait_for_route(0)
     assert selectors == [AT_REST, AT_REST]
     assert server.roles == ["primary", "replica", None]
@@ -252,6 +250,19 @@ def announce_promotion(server: Server, channel: str = SERVICES_CHANNEL) -> None:
     """Tell the agent of the first pod that it is the target, as a handover does."""
     with login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"]) as client:
         wait_until(lambda: client.publish(channel, 100), "the agent listens")
+
+
+def promote_when_prepared(server: Server) -> None:
+    """Promote the first pod once its agent has reacted to the announcement, as in a handover."""
+
+    def has_reacted() -> bool:
+        has_listed = any("/pods?" in each for each in server.api.requests)
+        return has_listed or "later reason=" in server.node.log("service")
+
+    server.api.requests.clear()
+    announce_promotion(server, PROMOTION_CHANNEL)
+    wait_until(has_reacted, "the agent prepares for the promotion, or gives that up")
+    server.set_primary(0)
 
 
 @contextmanager
