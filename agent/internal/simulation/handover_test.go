@@ -31,12 +31,14 @@ func changeAtPause(change func(a, b, c *unit)) func(w *world, a, b, c *unit) {
 	}
 }
 
-// holdLock takes the handover lock of a unit, for as long as this agent runs.
-func (u *unit) holdLock(of *unit) {
+// holdLock takes the handover lock of a unit, until release is called or this agent ends.
+func (u *unit) holdLock(of *unit) (release func()) {
 	u.do(func(ctx context.Context) {
-		_, err := node.RedisAt(u.cluster, of.host).Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
+		var err error
+		release, err = node.RedisAt(u.cluster, of.host).Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
 		u.require(err == nil, "the lock is taken")
 	})
+	return release
 }
 
 func TestScriptsOfRefusedHandovers(t *testing.T) {

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -29,6 +30,17 @@ func TestScriptsOfStoppingPods(t *testing.T) {
 	runScripts(t, []script{
 		{"both replicas stop during the handover", setup{size: 3, copyTime: slowCopy}, stopAll},
 		{"four replicas stop during the handover", setup{size: 5, copyTime: slowCopy}, stopAll},
+		{"a handover begins just after a replica has begun to withdraw, and fails", three, func(w *world, a, b, c *unit) {
+			b.stopPod()
+			w.until(func() bool { return !b.redis.isEligible() })
+			release := a.holdLock(a)
+			c.stopPod()
+			w.require(!w.runUntil(3*second, func() bool { return b.redis == nil }), "it stays while the other cannot withdraw")
+			a.do(func(context.Context) { release() })
+			w.until(func() bool { return b.redis == nil && c.redis == nil })
+			w.require(a.redis.acceptsWrites(), "the primary serves without them")
+			w.settle(60*second, 0)
+		}},
 		{"a replica does not lower the guard by the priorities of a handover", three, func(w *world, a, b, c *unit) {
 			c.unlink(3 * second)
 			b.stopPod()

@@ -264,8 +264,12 @@ func (s *shutdown) withdraw(ctx context.Context) (release func(), lockedPrimary 
 	if len(staying) < c.MinReplicas {
 		release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
 		errlog.Warn(err, "shutdown: the handover lock cannot be taken")
-		s.waitForWithdrawals(ctx, config.Without(online, staying...))
-		if !s.lowerGuard(ctx, primary, staying) {
+		// A handover may have begun since the first check, and keeps the other stopping replicas from withdrawing.
+		holders, _ := primary.LockHolders(ctx, config.WithdrawalName) // The survey of lowerGuard logs an error.
+		if holders == 0 {
+			s.waitForWithdrawals(ctx, config.Without(online, staying...))
+		}
+		if holders > 0 || !s.lowerGuard(ctx, primary, staying) {
 			release()
 			return func() {}, primary.Host
 		}
