@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/poll"
 )
 
@@ -40,6 +41,17 @@ func TestScriptsOfStoppingPods(t *testing.T) {
 			w.until(func() bool { return b.redis == nil && c.redis == nil })
 			w.require(a.redis.acceptsWrites(), "the primary serves without them")
 			w.settle(60*second, 0)
+		}},
+		{"a replica stays until another that stops has withdrawn", three, func(w *world, a, b, c *unit) {
+			c.do(func(ctx context.Context) {
+				_, err := node.LocalRedis(c.cluster).Subscribe(ctx, config.StoppingChannel, config.StoppingChannel)
+				w.require(err == nil, "the stop is announced")
+			})
+			b.stopPod()
+			w.require(!w.runUntil(4*second, func() bool { return b.redis == nil }), "it stays")
+			c.stopPod()
+			w.until(func() bool { return b.redis == nil && c.redis == nil })
+			w.require(a.redis.acceptsWrites(), "the primary serves without them")
 		}},
 		{"a replica does not lower the guard by the priorities of a handover", three, func(w *world, a, b, c *unit) {
 			c.unlink(3 * second)

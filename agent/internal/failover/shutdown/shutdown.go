@@ -73,17 +73,17 @@ func (s *shutdown) leavePrimaryRole(ctx context.Context) {
 	}
 }
 
-// waitForHandover keeps this replica running while a primary hands over. It returns false if there is no time left to wait.
+// waitForHandover keeps this replica running during any handover of a primary. It returns false if there is no time left to wait.
 //
 // A replica cannot withdraw during a handover. If it exited then and the handover failed, as when all pods stop at once, the
 // primary's min-replicas-to-write would still count it.
 func (s *shutdown) waitForHandover(ctx context.Context, primary string) (hasWaited bool) {
 	left := s.cluster.Limits.ShutdownWait - poll.Since(s.since)
 	if left <= 0 {
-		slog.Info("shutdown: this replica keeps its priority", "reason", "a handover is in progress")
+		slog.Info("shutdown: this replica leaves the write guard as it is", "reason", "there is no time left to wait")
 		return false
 	}
-	slog.Info("shutdown: waiting for the end of a handover")
+	slog.Info("shutdown: waiting for a handover, or for another stopping replica")
 	// Each check runs CLIENT LIST on the primary, so do not poll faster.
 	poll.Until(left, poll.Short, func() bool {
 		holders, _ := node.RedisAt(s.cluster, primary).LockHolders(ctx, config.WithdrawalName) // withdraw logs a lasting error.
@@ -234,7 +234,8 @@ func (s *shutdown) handOver(ctx context.Context) {
 // it holds the handover lock until release is called. The lock keeps the charm from starting a restart or a handover while this
 // replica still looks available.
 //
-// During a handover, withdraw leaves the guard as it is and returns the host of the primary.
+// During a handover, or while another stopping replica is still eligible, withdraw leaves the guard as it is and returns the host
+// of the primary. The caller then tries again.
 func (s *shutdown) withdraw(ctx context.Context) (release func(), lockedPrimary string) {
 	c := s.cluster
 	release = func() {}
@@ -264,12 +265,8 @@ func (s *shutdown) withdraw(ctx context.Context) (release func(), lockedPrimary 
 	if len(staying) < c.MinReplicas {
 		release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
 		errlog.Warn(err, "shutdown: the handover lock cannot be taken")
-		// A handover may have begun since the first check, and keeps the other stopping replicas from withdrawing.
-		holders, _ := primary.LockHolders(ctx, config.WithdrawalName) // The survey of lowerGuard logs an error.
-		if holders == 0 {
-			s.waitForWithdrawals(ctx, config.Without(online, staying...))
-		}
-		if holders > 0 || !s.lowerGuard(ctx, primary, staying) {
+		isEarly := !s.waitForWithdrawals(ctx, config.Without(online, staying...)) && poll.Since(s.since) < c.Limits.ShutdownWait
+		if isEarly || !s.lowerGuard(ctx, primary, staying) {
 			release()
 			return func() {}, primary.Host
 		}
@@ -279,13 +276,14 @@ func (s *shutdown) withdraw(ctx context.Context) (release func(), lockedPrimary 
 
 // waitForWithdrawals gives the other stopping replicas a moment to become ineligible, so that the first to exit can lower the
 // guard for all. The last could not: it cannot tell a pod that has just exited from a partitioned one.
-func (s *shutdown) waitForWithdrawals(ctx context.Context, stopping []string) {
-	poll.Each(stopping, func(host string) {
-		poll.Until(time.Second, poll.Fast, func() bool {
+func (s *shutdown) waitForWithdrawals(ctx context.Context, stopping []string) (haveWithdrawn bool) {
+	eligible := poll.Filter(stopping, func(host string) bool {
+		return !poll.Until(time.Second, poll.Fast, func() bool {
 			priority, err := node.RedisAt(s.cluster, host).Priority(ctx)
 			return err != nil || priority == config.NotEligible
 		})
 	})
+	return len(eligible) == 0
 }
 
 // lowerGuard lowers the primary's min-replicas-to-write to what it needs without this replica. The primary's agent would do that
