@@ -75,7 +75,7 @@ func (t *tick) mayReplaceAOF() bool {
 	isWorthIt := v.FreeBytes < v.SizeBytes/3 && after >= max(v.FreeBytes+v.SizeBytes/8, v.SizeBytes/4+t.fullBelow())
 	if !r.AOFEnabled || t.lacksVolume() {
 		isWorthIt = !r.IsEligible() && (!r.AOFEnabled || after > 2*t.fullBelow())
-	} else if t.since(t.Memory.volume.rewrite.rewritingAt) < rewriteGrace {
+	} else if !t.isSpaceSettled() {
 		return false
 	}
 	if !isIdle || !isWorthIt || !t.needsReplacement(size) || t.needsMeasurement() {
@@ -165,7 +165,10 @@ func (t *tick) holdsAOF() bool {
 	case t.since(m.triedAt) < minVolumeRetry: // The space of the deleted files may not count as free yet.
 	case !m.isSuspended && r.Link != topology.LinkUp:
 		// The data is measured once the link is back. Without an old file, this may be the last chance for a copy on disk.
-		return t.Volume.FileBytes > 0
+		if t.Volume.FileBytes == 0 {
+			return false
+		}
+		t.wait("volume: the append-only file stays off until the link is back, since a new one may not fit")
 	default:
 		if primary := t.primary(); primary != nil && primary.IsPrimary() && !(m.isSuspended && primary.IsFenced()) {
 			t.Memory.volume.hasJustFailed = true

@@ -111,7 +111,7 @@ func (t *tick) watchRewrites() {
 	}
 }
 
-// isSpaceSettled reports whether the space that the last rewrite took has come back.
+// isSpaceSettled reports whether the last rewrite ended long enough ago for its space to count as free again.
 func (t *tick) isSpaceSettled() bool {
 	return !t.Redis.AOFEnabled || t.since(t.Memory.volume.rewrite.rewritingAt) >= rewriteGrace
 }

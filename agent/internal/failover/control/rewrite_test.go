@@ -263,6 +263,9 @@ func TestReplicaWithoutALinkStartsNoRewriteThatMayNotFit(t *testing.T) {
 	u := withFree(t, b, 0)
 	u.hold(1000, 800)
 	u.Redis.AOFEnabled, u.Redis.Priority, u.Redis.Link = false, config.NotEligible, topology.LinkDown
+	if first, next := u.decides(Log), u.decides(Log); !first || next {
+		t.Errorf("the wait is logged at first: %t, and again: %t", first, next)
+	}
 	if u.decides(EnableAOF) || u.decides(Stop) {
 		t.Error("the replica does not wait for its link")
 	}

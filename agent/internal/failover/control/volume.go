@@ -104,7 +104,7 @@ func (t *tick) removeSnapshot() {
 	isShort := v.FreeBytes < t.dataBytes()+2*t.fullBelow()
 	hasData := r.SyncState() == topology.HasData && r.AOFEnabled
 	// The temporary file of a fork makes space short only for a moment.
-	isIdle := hasData && !r.Saving && t.since(t.Memory.volume.rewrite.rewritingAt) >= rewriteGrace
+	isIdle := hasData && !r.Saving && t.isSpaceSettled()
 	switch {
 	case t.fullBelow() == 0 || v.SupersededSnapshotAt.IsZero():
 	case hasData && t.isFromSync(v.SupersededSnapshotAt):
