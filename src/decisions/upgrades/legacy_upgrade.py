@@ -21,7 +21,7 @@ SKEW_S = 600.0
 
 
 def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> str | None:
-    """Return the host with the newest data, if any. The order of ``hosts`` breaks a last tie."""
+    """Return the host with the newest data, if any. Ties go by the order of ``hosts``."""
     times = {h: time_s for h in hosts if (time_s := legacy_data[h].time_s)}
     if not times:
         return None
