@@ -100,12 +100,7 @@ func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
 		return 0, err
 	}
 	clients, err := r.Clients(ctx, Subscribers)
-	if err != nil {
-		return 0, err
-	} else if len(clients) == 0 {
-		return 0, fmt.Errorf("the holders of the lock on %s changed while they were counted", r)
-	}
-	return r.countHolders(clients, except), nil
+	return r.countHolders(clients, except), err
 }
 
 func (r Redis) countHolders(clients []topology.Client, except string) (holders int) {
