@@ -49,6 +49,9 @@ func TestScriptsOfStoppingPods(t *testing.T) {
 			})
 			b.stopPod()
 			w.require(!w.runUntil(4*second, func() bool { return b.redis == nil }), "it stays")
+			a.do(func(ctx context.Context) {
+				w.require(!node.LocalRedis(a.cluster).IsLocked(ctx), "it waits without the handover lock")
+			})
 			c.stopPod()
 			w.until(func() bool { return b.redis == nil && c.redis == nil })
 			w.require(a.redis.acceptsWrites(), "the primary serves without them")

@@ -29,7 +29,14 @@ type shutdown struct {
 	since    time.Time
 	served   time.Time // when this Redis was last seen as a replica, or as a primary that accepts writes
 	absent   []string  // replicas that were down with priority 0 at the last handover attempt
+	waitsFor string    // the last reason that was logged for a postponed exit
 	failures errlog.Log
+}
+
+// postponement says why a replica must not exit yet.
+type postponement struct {
+	primary string
+	reason  string
 }
 
 // Process is the local Redis process.
@@ -50,12 +57,12 @@ func Run(ctx context.Context, cluster *config.Cluster, server Process) {
 	s.waitForPeers(ctx)
 	s.leavePrimaryRole(ctx)
 	for !s.info(ctx).IsPrimary() {
-		release, lockedPrimary := s.withdraw(ctx)
-		if lockedPrimary == "" || !s.waitForHandover(ctx, lockedPrimary) {
+		release, postponed := s.withdraw(ctx)
+		if postponed == nil || !s.waitToRetry(ctx, postponed) {
 			defer release()
 			break
 		}
-		s.leavePrimaryRole(ctx) // That handover may have promoted this replica.
+		s.leavePrimaryRole(ctx) // A handover may have promoted this replica meanwhile.
 	}
 	server.Stop()
 }
@@ -73,20 +80,24 @@ func (s *shutdown) leavePrimaryRole(ctx context.Context) {
 	}
 }
 
-// waitForHandover keeps this replica running during any handover of a primary. It returns false if there is no time left to wait.
+// waitToRetry keeps this replica running until no handover is in progress. It returns false if there is no time left to wait.
 //
 // A replica cannot withdraw during a handover. If it exited then and the handover failed, as when all pods stop at once, the
 // primary's min-replicas-to-write would still count it.
-func (s *shutdown) waitForHandover(ctx context.Context, primary string) (hasWaited bool) {
+func (s *shutdown) waitToRetry(ctx context.Context, postponed *postponement) (hasWaited bool) {
 	left := s.cluster.Limits.ShutdownWait - poll.Since(s.since)
 	if left <= 0 {
 		slog.Info("shutdown: this replica leaves the write guard as it is", "reason", "there is no time left to wait")
 		return false
 	}
-	slog.Info("shutdown: waiting for a handover, or for another stopping replica")
+	if postponed.reason != s.waitsFor {
+		s.waitsFor = postponed.reason
+		slog.Info("shutdown: this replica waits before it exits", "reason", postponed.reason)
+	}
+	primary := node.RedisAt(s.cluster, postponed.primary)
 	// Each check runs CLIENT LIST on the primary, so do not poll faster.
 	poll.Until(left, poll.Short, func() bool {
-		holders, _ := node.RedisAt(s.cluster, primary).LockHolders(ctx, config.WithdrawalName) // withdraw logs a lasting error.
+		holders, _ := primary.LockHolders(ctx, config.WithdrawalName) // withdraw logs a lasting error.
 		return holders == 0 || !s.server.IsRunning()
 	})
 	return true
@@ -234,56 +245,61 @@ func (s *shutdown) handOver(ctx context.Context) {
 // it holds the handover lock until release is called. The lock keeps the charm from starting a restart or a handover while this
 // replica still looks available.
 //
-// During a handover, or while another stopping replica is still eligible, withdraw leaves the guard as it is and returns the host
-// of the primary. The caller then tries again.
-func (s *shutdown) withdraw(ctx context.Context) (release func(), lockedPrimary string) {
+// During a handover, or while another stopping replica is still eligible, withdraw leaves the guard as it is and says why.
+// The caller then tries again.
+func (s *shutdown) withdraw(ctx context.Context) (release func(), postponed *postponement) {
 	c := s.cluster
 	release = func() {}
 	info, err := s.local().Info(ctx, node.Replication)
 	if err != nil || !info.IsReplica() {
 		errlog.Warn(err, "shutdown: this Redis cannot withdraw as a replica")
-		return release, ""
+		return release, nil
 	}
 	primary := node.RedisAt(c, info.PrimaryHost)
+	forHandover := &postponement{primary.Host, "a handover is in progress"}
 	if holders, err := primary.LockHolders(ctx, config.WithdrawalName); err != nil {
-		slog.Info("shutdown: this replica keeps its priority", "reason", err)
-		return release, ""
+		slog.Info("shutdown: this replica leaves its priority and the write guard as they are", "reason", err)
+		return release, nil
 	} else if holders > 0 {
-		return release, primary.Host
+		return release, forHandover
 	}
-	errlog.Warn(s.local().SetPriority(ctx, config.NotEligible), "shutdown: this replica cannot be made ineligible")
+	s.failures.Record(s.local().SetPriority(ctx, config.NotEligible), "shutdown: this replica cannot be made ineligible")
 	if !poll.Until(config.SentinelWait, poll.Fast, func() bool {
 		state, _ := node.SentinelAt(c, primary.Host).State(ctx) // Do not wait for an unreachable Sentinel.
 		seen, isKnown := state.Replica(c.Host)
 		return !isKnown || !seen.IsEligible()
 	}) {
-		slog.Warn("shutdown: the Sentinel of the primary still considers this replica eligible")
+		s.failures.Record(errors.New("it still considers this replica eligible"), "shutdown: the Sentinel of the primary is behind")
 	}
 	info, _ = primary.Info(ctx, node.Replication) // On error, no replica counts as online.
 	online := config.Without(info.OnlineUnits(c), c.Host)
 	staying := poll.Filter(online, func(host string) bool { return !node.RedisAt(c, host).IsStopping(ctx) })
-	if len(staying) < c.MinReplicas {
-		release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
-		errlog.Warn(err, "shutdown: the handover lock cannot be taken")
-		isEarly := !s.waitForWithdrawals(ctx, config.Without(online, staying...)) && poll.Since(s.since) < c.Limits.ShutdownWait
-		if isEarly || !s.lowerGuard(ctx, primary, staying) {
-			release()
-			return func() {}, primary.Host
-		}
+	if len(staying) >= c.MinReplicas {
+		return release, nil
 	}
-	return release, ""
+	// This wait takes no lock, which would keep the primary's agent from adjusting the guard, and replicas from becoming eligible.
+	eligible := s.waitForWithdrawals(ctx, config.Without(online, staying...))
+	if len(eligible) > 0 && poll.Since(s.since) < c.Limits.ShutdownWait {
+		return release, &postponement{primary.Host, "stopping, but still eligible: " + strings.Join(eligible, ", ")}
+	}
+	release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
+	s.failures.Record(err, "shutdown: the handover lock cannot be taken")
+	if !s.lowerGuard(ctx, primary, staying) {
+		release()
+		return func() {}, forHandover
+	}
+	return release, nil
 }
 
 // waitForWithdrawals gives the other stopping replicas a moment to become ineligible, so that the first to exit can lower the
 // guard for all. The last could not: it cannot tell a pod that has just exited from a partitioned one.
-func (s *shutdown) waitForWithdrawals(ctx context.Context, stopping []string) (haveWithdrawn bool) {
-	eligible := poll.Filter(stopping, func(host string) bool {
+func (s *shutdown) waitForWithdrawals(ctx context.Context, stopping []string) (stillEligible []string) {
+	return poll.Filter(stopping, func(host string) bool {
 		return !poll.Until(time.Second, poll.Fast, func() bool {
 			priority, err := node.RedisAt(s.cluster, host).Priority(ctx)
 			return err != nil || priority == config.NotEligible
 		})
 	})
-	return len(eligible) == 0
 }
 
 // lowerGuard lowers the primary's min-replicas-to-write to what it needs without this replica. The primary's agent would do that
