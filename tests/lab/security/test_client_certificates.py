@@ -102,6 +102,9 @@ def test_mutual_tls_supports_failover_scaling_backups_and_standby(
     cluster.until(lambda: standby.shows("waiting", "certificate required"))
     cluster.model.update_secret(source, {**login, "tls-cert": issued.cert, "tls-key": issued.key})
     cluster.model.add_unit(APP)
+    # A failover during the first election waits for the old primary, and a standby does not
+    # follow a primary that has restarted.
+    quorum.wait_until_in_effect(cluster)
     cluster.settle(3)
     assert replies(cluster) == {"closed"}
     old = cluster.primary()
