@@ -34,6 +34,14 @@ func TestScriptsOfRacesWithAHandover(t *testing.T) {
 			b.replacePod(850 * ms)
 			w.settle(60*second, 0)
 		}},
+		{"a stalled handover does not demote a primary that has resumed", three, func(w *world, a, b, c *unit) {
+			b.handOver(a, b.host)
+			w.untilEvent(handoverPromotes)
+			b.frozenUntil = w.lasting(25 * second)
+			w.until(a.redis.acceptsWrites)
+			w.settle(60*second, 0)
+			w.require(w.lastWriter == a && w.hasLogged("its own agent has ended the pause"), "the old primary keeps its role")
+		}},
 		{"a Sentinel fences the held target", three, changeInHold(func(_, b *unit) { b.redis.guard = config.FailoverGuard })},
 		{"the held target is demoted", three, changeInHold(func(a, b *unit) { b.redis.replicaOf(a) })},
 		{"the held target restarts between two requests", three, changeInHold(func(_, b *unit) { b.redis.runID = "another" })},

@@ -295,7 +295,7 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
 	var isDemoted atomic.Bool
 	demote := func() {
 		if !isDemoted.Swap(true) {
-			errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
+			errlog.Warn(h.redis.DemoteSuspended(ctx, primary), "handover: the old primary cannot be demoted")
 			h.hasDisconnected.Store(true)
 			if h.redis.IsReplica(ctx) {
 				h.resumeWrites(ctx, h.redis.SetGuard)
