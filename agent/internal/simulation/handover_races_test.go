@@ -23,6 +23,24 @@ func changeInHold(change func(a, b *unit)) func(w *world, a, b, c *unit) {
 	}
 }
 
+// stallBefore freezes the pod of a handover before a request, from the pause of its target until the primary has resumed.
+func stallBefore(word string) func(w *world, a, b, c *unit) {
+	return func(w *world, a, b, c *unit) {
+		b.handOver(a, b.host)
+		w.before(word, func() {
+			if b.redis.isPaused() {
+				w.trap, b.frozenUntil = nil, w.lasting(25*second)
+				w.running.sleep(step)
+			}
+		})
+		w.until(func() bool { return w.trap == nil })
+		w.until(a.redis.acceptsWrites)
+		w.runFor(20 * second)
+		w.require(w.lastWriter == a && !w.hasSeen("Sentinel promotes"), "there is no failover")
+		w.settle(60*second, 0)
+	}
+}
+
 func TestScriptsOfRacesWithAHandover(t *testing.T) {
 	runScripts(t, []script{
 		{"a replica that stalls through a handover does not replace its lost target", withQuorum, func(w *world, a, b, c *unit) {
@@ -40,8 +58,10 @@ func TestScriptsOfRacesWithAHandover(t *testing.T) {
 			b.frozenUntil = w.lasting(25 * second)
 			w.until(a.redis.acceptsWrites)
 			w.settle(60*second, 0)
-			w.require(w.lastWriter == a && w.hasLogged("its own agent has ended the pause"), "the old primary keeps its role")
+			w.require(w.lastWriter == a && w.hasSeen(handoverFails) && !w.hasSeen("handover: done"), "the old primary keeps its role")
 		}},
+		{"a handover that stalls after the pause asks for no failover", three, stallBefore(config.StoppingChannel)},
+		{"a handover that stalls after its last check asks for no failover", three, stallBefore("FAILOVER")},
 		{"a Sentinel fences the held target", three, changeInHold(func(_, b *unit) { b.redis.guard = config.FailoverGuard })},
 		{"the held target is demoted", three, changeInHold(func(a, b *unit) { b.redis.replicaOf(a) })},
 		{"the held target restarts between two requests", three, changeInHold(func(_, b *unit) { b.redis.runID = "another" })},

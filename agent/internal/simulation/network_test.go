@@ -26,11 +26,11 @@ func (errorReply) RedisError()     {}
 
 func (n network) Query(ctx context.Context, server node.Server, commands []node.Command) (replies []any, err error) {
 	t, timeout := n.running, server.ReplyTimeout()
-	if deadline, exists := ctx.Deadline(); exists {
-		timeout = min(timeout, deadline.Sub(n.clock()))
-	}
 	if n.trap != nil {
 		n.trap(commands)
+	}
+	if deadline, exists := ctx.Deadline(); exists {
+		timeout = min(timeout, deadline.Sub(n.clock()))
 	}
 	switch to := t.resolve(server.Host); server.Port() {
 	case redisPort:
@@ -83,6 +83,8 @@ func (t *task) resolve(host string) *unit {
 func (t *task) request(to *unit, reply func(from, to *unit) topology.Reply, timeout time.Duration, effect func() error) error {
 	if t.isKilled {
 		panic(killed{}) // A killed process runs no deferred request.
+	} else if timeout <= 0 {
+		return os.ErrDeadlineExceeded
 	} else if t.isUnlucky() {
 		t.sleep(t.upTo(300 * ms))
 	} else if t.chance(3) {

@@ -228,8 +228,14 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if node.RedisAt(c, target).IsStopping(ctx) {
 		return h.abort(ctx, errStopping(target))
 	}
-	err = sentinel.FailOver(ctx)
-	if node.HasErrorCode(err, "NOGOODSLAVE") {
+	var hasAsked bool
+	err = h.redis.IfSuspended(ctx, func(ctx context.Context) error {
+		hasAsked = true
+		return sentinel.FailOver(ctx)
+	})
+	if !hasAsked {
+		return h.abort(ctx, fmt.Errorf("%s may accept writes: %w", config.ShortName(h.source), err))
+	} else if node.HasErrorCode(err, "NOGOODSLAVE") {
 		return h.abort(ctx, err)
 	}
 	// Sentinel may fail over even if it did not reply.
@@ -254,8 +260,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return h.abort(ctx, fmt.Errorf("the %s aborted the failover", sentinel))
 	}
 	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
-	h.finish(ctx, chosen, held)
-	return nil
+	return h.finish(ctx, chosen, held)
 }
 
 // offerTarget makes eligible a replica that no write guard counts, once it has the writes so far.
@@ -273,7 +278,7 @@ func (h *Handover) offerTarget(ctx context.Context, target string) error {
 // finish completes a handover by making the other nodes promotable replicas of the new primary. The old primary is demoted last,
 // after clients have been redirected. Because the old primary misses new writes in the meantime, it gets replica-priority 0
 // until it has caught up.
-func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
+func (h *Handover) finish(ctx context.Context, primary string, held *hold) error {
 	// Skip the targets of failed attempts, which may be down. Their own agents will restore their replica-priority.
 	others := config.Without(h.candidates, append(h.tried, primary)...)
 	var group poll.Group
@@ -292,10 +297,15 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
 	priority, err := h.redis.Priority(ctx)
 	wasEligible := err == nil && priority != config.NotEligible
 	h.makeIneligible(ctx, h.source)
-	var isDemoted atomic.Bool
+	var isDemoted, hasResumed atomic.Bool
 	demote := func() {
 		if !isDemoted.Swap(true) {
-			errlog.Warn(h.redis.DemoteSuspended(ctx, primary), "handover: the old primary cannot be demoted")
+			err := h.redis.IfSuspended(ctx, func(ctx context.Context) error { return h.redis.Demote(ctx, primary) })
+			if errors.Is(err, node.ErrNotSuspended) {
+				hasResumed.Store(h.redis.IsPrimary(ctx))
+			} else {
+				errlog.Warn(err, "handover: the old primary cannot be demoted")
+			}
 			h.hasDisconnected.Store(true)
 			if h.redis.IsReplica(ctx) {
 				h.resumeWrites(ctx, h.redis.SetGuard)
@@ -312,13 +322,17 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
 	h.redirectClients(ctx, primary, append(config.Without(h.responsive, h.tried...), primary, h.source))
 	demote()
 	h.releaseHooks()
-	slog.Info("handover: done", "primary", primary)
 	group.Wait()
+	if hasResumed.Load() {
+		return fmt.Errorf("%w: %s is not demoted, since %w", ErrOutcomeUnknown, config.ShortName(h.source), node.ErrNotSuspended)
+	}
+	slog.Info("handover: done", "primary", primary)
 
 	h.failures.Record(h.restoreGuard(ctx, primary), guardNotRestored)
 	if wasEligible && !isHeld && !h.redis.IsStopping(ctx) {
 		h.restorePriorities(ctx, []string{h.source}, primary)
 	}
+	return nil
 }
 
 // makeEligible waits until the replica on host is in sync with the new primary, and then restores its replica-priority. The

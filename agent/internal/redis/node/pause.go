@@ -2,11 +2,13 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/topology"
+	"pod-agent/internal/util/poll"
 )
 
 // handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, because only the pause stops writes
@@ -54,6 +56,28 @@ func (r Redis) SuspendOverFence(ctx context.Context) (fence int, err error) {
 func (r Redis) IsSuspended(ctx context.Context) bool {
 	maxLag, err := r.Setting(ctx, config.MaxLagSetting)
 	return err == nil && maxLag == 0
+}
+
+// ErrNotSuspended means that Suspend is no longer in effect.
+var ErrNotSuspended = errors.New("its pause has been ended")
+
+// IfSuspended calls act if Suspend is in effect. A handover uses it for the steps that replace this primary. If the handover has
+// stalled, the primary's own agent may have ended the pause and accepted writes since.
+//
+// The context of act has a deadline, for a stall after the check. That agent keeps the fence for longer.
+func (r Redis) IfSuspended(ctx context.Context, act func(context.Context) error) error {
+	ctx, cancel := context.WithDeadline(ctx, poll.Now().Add(3*r.ReplyTimeout()))
+	defer cancel()
+	var maxLag int
+	if err := repeatIfClosed(func() (err error) {
+		maxLag, err = r.Setting(ctx, config.MaxLagSetting)
+		return err
+	}); err != nil {
+		return err
+	} else if maxLag != 0 {
+		return ErrNotSuspended
+	}
+	return act(ctx)
 }
 
 // RestoreGuard undoes the fence of Suspend. It keeps one that a Sentinel or a read-only application has raised since.

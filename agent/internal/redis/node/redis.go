@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -191,28 +190,6 @@ func (r Redis) ChangeGuard(ctx context.Context, seen *topology.Redis, guard int)
 func (r Redis) IsUnfenced(ctx context.Context) bool {
 	guard, err := r.Guard(ctx)
 	return err == nil && guard < config.StartGuard
-}
-
-// DemoteSuspended is Demote for a handover, which may have stalled. If this primary's own agent has ended the suspension
-// meanwhile, it may have accepted writes since, and only that agent decides on its role.
-func (r Redis) DemoteSuspended(ctx context.Context, primary string) error {
-	// The deadline covers a stall between the check and the demotion. That agent keeps the fence for longer.
-	ctx, cancel := context.WithDeadline(ctx, poll.Now().Add(config.SentinelWait))
-	defer cancel()
-	var maxLag int
-	err := repeatIfClosed(func() (err error) {
-		maxLag, err = r.Setting(ctx, config.MaxLagSetting)
-		return err
-	})
-	switch {
-	case err != nil:
-		return err
-	case maxLag == 0:
-		return r.Demote(ctx, primary)
-	case r.IsPrimary(ctx):
-		return errors.New("its own agent has ended the pause")
-	}
-	return nil
 }
 
 // Demote makes this Redis a replica, closes its client connections, and ends any CLIENT PAUSE.
