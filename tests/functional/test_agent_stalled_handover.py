@@ -177,6 +177,33 @@ def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
 
 
 @pytest.mark.long
+def test_handover_that_freezes_in_the_pause_does_not_replace_a_primary_that_has_resumed(
+    real_cluster: RealCluster,
+):
+    node, target = real_cluster.primary_node, real_cluster.replica_nodes[0]
+    is_frozen = threading.Event()
+
+    def freeze_in_last_check(command: Command) -> None:
+        is_check = command.words.endswith(c.STOPPING_CHANNEL) and not is_frozen.is_set()
+        if is_check and any(each.startswith("CLIENT PAUSE") for each in proxy.words(target.host)):
+            os.killpg(process.pid, signal.SIGSTOP)
+            is_frozen.set()
+
+    with proxy_for(node, real_cluster.hosts, freeze_in_last_check) as proxy:
+        process = node.spawn(c.AGENT, "hand-over", node.host, target.host, log="hand-over")
+        try:
+            assert is_frozen.wait(TIMEOUT_S)
+            wait_until(lambda: write_guard(node) == 1, "the primary's agent lowers the fence")
+            real_cluster.write(node.host, "taken again")
+        finally:
+            os.killpg(process.pid, signal.SIGCONT)
+        assert process.wait(timeout=TIMEOUT_S) == 1
+    assert not [each for each in proxy.commands if each.words.startswith("SENTINEL FAILOVER")]
+    assert "its pause has been ended" in node.log("hand-over")
+    assert real_cluster.primary == node.host
+
+
+@pytest.mark.long
 def test_pod_that_freezes_after_promotion_acknowledges_no_write(real_cluster: RealCluster):
     node, target = real_cluster.primary_node, real_cluster.replicas[0]
     with node.client(timeout_s=TIMEOUT_S) as client:
