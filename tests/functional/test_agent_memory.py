@@ -419,6 +419,22 @@ def test_rewrite_and_snapshot_are_ended_without_an_error(
 
 
 @pytest.mark.extended
+def test_fork_of_a_killed_redis_leaves_its_memory_to_the_next(
+    make_cluster: ClusterFactory, limit: Limiter
+):
+    node, _ = start(make_cluster, limit, persists=True)
+    client, pid = node.client(), node.pid("redis")
+    client.config_set("auto-aof-rewrite-percentage", 0)
+    fill(client, "record:", RECORDS, 2000)
+    client.config_set("rdb-key-save-delay", 10_000)
+    client.bgsave()
+    os.kill(pid, signal.SIGKILL)
+    wait_until(lambda: node.log("redis").count("Ready to accept") == 2, "Redis has loaded", 30)
+    assert "does not fit" not in node.log("redis")
+    assert node.client().dbsize() == RECORDS
+
+
+@pytest.mark.extended
 def test_replica_buffer_takes_the_headroom_and_its_overflow_is_reported(
     make_cluster: ClusterFactory, limit: Limiter
 ):

@@ -35,7 +35,8 @@ type process struct {
 func launch(cluster *config.Cluster, readLog func(output string), conf string, options ...string) (*process, error) {
 	child := &process{started: time.Now(), exited: make(chan struct{})}
 	child.last.read = readLog
-	child.last.filter.HasScripts = slices.Contains(options, "--sentinel")
+	isSentinel := slices.Contains(options, "--sentinel")
+	child.last.filter.HasScripts = isSentinel
 	child.command = exec.Command(cluster.Server, append([]string{conf}, options...)...)
 	child.command.Stdout = &child.last
 	child.command.Stderr = &child.last
@@ -53,6 +54,10 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 		err := child.command.Start()
 		if started <- err; err == nil {
 			_ = child.command.Wait() // exitStatus has the result.
+			if !isSentinel {         // A script of Sentinel may be fencing the primary.
+				// A fork outlives a Redis that was killed, and would keep the memory that the next one needs.
+				_ = syscall.Kill(-child.command.Process.Pid, syscall.SIGKILL) // Fails if there is none.
+			}
 			close(child.exited)
 		}
 	}()
