@@ -407,10 +407,10 @@ def test_rewrite_and_snapshot_are_ended_without_an_error(
     client.config_set("auto-aof-rewrite-percentage", 0)
     fill(client, "record:", RECORDS, 2000)
     client.config_set("rdb-key-save-delay", 10_000)
-    for ended, start_fork in enumerate((client.bgsave, client.bgrewriteaof), start=1):
-        start_fork()
-        # One script copies every page, and Redis answers nobody meanwhile.
-        client.eval(UPDATE, 0, 0, RECORDS)
+    for ended, start_fork in enumerate(("BGSAVE", "BGREWRITEAOF"), start=1):
+        # One script copies every page, and Redis answers nobody from the fork until it has ended.
+        batch = client.pipeline(transaction=False)
+        batch.execute_command(start_fork).eval(UPDATE, 0, 0, RECORDS).execute()
         wait_until(lambda: not client.info()["current_save_keys_total"], "Redis has no fork")
         assert node.log("redis").count("the fork is ended") == ended
     info = client.info("persistence")

@@ -179,14 +179,15 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 	return nil
 }
 
-// await runs a request, and keeps deciding meanwhile: a script that blocks Redis can still fill the memory.
+// await runs a request, and keeps deciding meanwhile: a script that blocks Redis can still fill the memory. It does so
+// often, since the last decision may not have known of a fork.
 func (w *Watcher) await(ctx context.Context, request func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		request()
 	}()
-	for poll.Wait(done, w.pause) {
+	for poll.Wait(done, poll.Fast) {
 		w.act(ctx, nil)
 	}
 }
