@@ -66,6 +66,7 @@ type State struct {
 
 	checkedAt, delayedAt     time.Time
 	used                     int    // at the last decision
+	usedAtReply              int    // at the last decision that had a reply from Redis
 	isLoaded                 bool   // Redis was not loading at its last reply
 	loadFits                 bool   // at that reply, the progress of the load showed that the rest will fit
 	overhead                 int    // memory in use beyond used_memory and sockets, last measured without a fork
@@ -125,6 +126,7 @@ func Decide(o *Observation, s State, now time.Time) Decision {
 			d.Settings.MaxMemory = min(d.Stopped, cmp.Or(d.Settings.MaxMemory, d.Stopped))
 		}
 		d.Purges = o.Limit > 0 && o.Used > o.high() && o.Fork == 0 && d.isLoaded
+		d.usedAtReply = o.Used
 	}
 	d.Pause = d.pause(o)
 	d.used, d.checkedAt = o.Used, now
@@ -224,8 +226,8 @@ func (d *Decision) limitData(o *Observation, isUnshared bool) {
 		noise := min(o.margin()/16, mib)
 		isGrowing, isEvicting := used > d.loweredAtUse+noise, d.Lowered > 0 && data > d.Lowered+noise
 		switch {
-		// Free pages go first: the previous decision has had them purged.
-		case room < 0 && d.used > o.high() && isGrowing && !isEvicting:
+		// Free pages go first: the previous decision with a reply has had them purged.
+		case room < 0 && d.usedAtReply > o.high() && isGrowing && !isEvicting:
 			least := mib
 			if r.MayEvict {
 				least = min(configured, o.Limit) / 3

@@ -53,6 +53,18 @@ func (u *unit) expectMaxMemory(wantMiB int) {
 	u.expect("maxmemory", u.Settings.MaxMemory/mib, wantMiB)
 }
 
+func TestPurgeComesFirstAlsoIfRedisRepliesLate(t *testing.T) {
+	u := newUnit(t, 384, 600)
+	u.use(600)
+	info := u.Redis
+	u.Redis = nil
+	u.use(605)
+	u.Redis = info
+	u.use(605)
+	u.expect("purge comes first", u.Purges, true)
+	u.use(605, MaxMemoryLowered)
+}
+
 func TestMaxMemoryIsLoweredWhileUseGrowsAndThenRestored(t *testing.T) {
 	u := newUnit(t, 384, 600)
 	u.use(600)

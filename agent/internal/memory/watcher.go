@@ -187,7 +187,7 @@ func (w *Watcher) await(ctx context.Context, request func()) {
 		defer close(done)
 		request()
 	}()
-	for poll.Wait(done, poll.Fast) {
+	for poll.Wait(done, min(w.pause, poll.Fast)) {
 		w.act(ctx, nil)
 	}
 }
@@ -225,7 +225,9 @@ func (w *Watcher) act(ctx context.Context, info *topology.Info) Decision {
 	} else if was && !is {
 		slog.Info("volume: growth is no longer stopped")
 	}
-	w.state, w.pause, w.purges = d.State, d.Pause, d.Purges
+	if w.state, w.pause = d.State, d.Pause; info != nil {
+		w.purges = d.Purges
+	}
 	return d
 }
 
