@@ -301,9 +301,8 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) error
 	demote := func() {
 		if !isDemoted.Swap(true) {
 			err := h.redis.IfSuspended(ctx, func(ctx context.Context) error { return h.redis.Demote(ctx, primary) })
-			if errors.Is(err, node.ErrNotSuspended) {
-				hasResumed.Store(h.redis.IsPrimary(ctx))
-			} else {
+			hasResumed.Store(err != nil && h.redis.IsPrimary(ctx) && !h.redis.IsSuspended(ctx))
+			if !errors.Is(err, node.ErrNotSuspended) {
 				errlog.Warn(err, "handover: the old primary cannot be demoted")
 			}
 			h.hasDisconnected.Store(true)
