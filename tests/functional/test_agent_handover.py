@@ -615,7 +615,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
             step = step.replace(host, name)
         if mutations.search(step):
             sent.append(step)
-            if step not in done[-3:]:
+            if step not in done[-4:]:  # The pause is renewed.
                 done.append(step)
     # The target is released concurrently with the demotion, and its pause may be interrupted for
     # Sentinel. So check those commands separately.

@@ -60,6 +60,30 @@ func TestScriptsOfRacesWithAHandover(t *testing.T) {
 			w.settle(60*second, 0)
 			w.require(w.lastWriter == a && w.hasSeen(handoverFails) && !w.hasSeen("handover: done"), "the old primary keeps its role")
 		}},
+		{"a stalled handover does not take a later pause for its own", three, func(w *world, a, b, c *unit) {
+			b.handOver(a, b.host)
+			w.untilEvent(handoverPromotes)
+			b.frozenUntil = w.lasting(25 * second)
+			w.until(a.redis.acceptsWrites)
+			w.runFor(2 * second)
+			c.handOver(a, c.host)
+			w.until(a.redis.isPaused)
+			b.frozenUntil, c.frozenUntil = w.now, w.lasting(2*second)
+			w.settle(60*second, 0)
+			w.require(w.hasLogged("its offset has moved"), "the first handover fails")
+		}},
+		{"a handover that stalls after its last check demotes nobody", three, func(w *world, a, b, c *unit) {
+			c.handOver(a, b.host)
+			w.untilEvent(handoverPromotes)
+			b.replacePod(40 * second)
+			w.before("MULTI", func() {
+				w.trap, c.frozenUntil = nil, w.lasting(25*second)
+				w.running.sleep(step)
+			})
+			w.until(func() bool { return w.trap == nil })
+			w.until(a.redis.acceptsWrites)
+			w.settle(90*second, 0)
+		}},
 		{"a handover that stalls after the pause asks for no failover", three, stallBefore(config.StoppingChannel)},
 		{"a handover that stalls after its last check asks for no failover", three, stallBefore("FAILOVER")},
 		{"a Sentinel fences the held target", three, changeInHold(func(_, b *unit) { b.redis.guard = config.FailoverGuard })},

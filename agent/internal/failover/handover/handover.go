@@ -47,7 +47,7 @@ type Handover struct {
 	unelectable error // why failover-quorum would let none of the targets accept writes; nil if it would
 }
 
-// ErrOutcomeUnknown means that Sentinel has neither completed the failover nor left everything as it was.
+// ErrOutcomeUnknown means that the handover has neither been completed nor left everything as it was.
 var ErrOutcomeUnknown = errors.New("the outcome of the handover is not known yet")
 
 const (
@@ -199,7 +199,6 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
 	}
 	h.prepareServices(ctx, sentinel, target)
-	errlog.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
 	isDue := func(s topology.Sentinel) error { return h.checkTiming(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, isDue); err != nil {
 		slog.Info("handover: no good moment for the failover; continuing", "reason", err)
@@ -228,14 +227,12 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if node.RedisAt(c, target).IsStopping(ctx) {
 		return h.abort(ctx, errStopping(target))
 	}
-	var hasAsked bool
-	err = h.redis.IfSuspended(ctx, func(ctx context.Context) error {
-		hasAsked = true
-		return sentinel.FailOver(ctx)
-	})
-	if !hasAsked {
+	brief, cancel := h.beforePauseCanEnd(ctx)
+	defer cancel()
+	if err := h.redis.CheckSuspendedAt(brief, h.finalOffset); err != nil {
 		return h.abort(ctx, fmt.Errorf("%s may accept writes: %w", config.ShortName(h.source), err))
-	} else if node.HasErrorCode(err, "NOGOODSLAVE") {
+	}
+	if err = sentinel.FailOver(brief); node.HasErrorCode(err, "NOGOODSLAVE") {
 		return h.abort(ctx, err)
 	}
 	// Sentinel may fail over even if it did not reply.
@@ -261,6 +258,12 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	}
 	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
 	return h.finish(ctx, chosen, held)
+}
+
+// beforePauseCanEnd limits a step that replaces the old primary, together with the check of its pause. If this process stalls,
+// the primary's own agent ends the pause, but it keeps the fence for longer than this.
+func (h *Handover) beforePauseCanEnd(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithDeadline(ctx, poll.Now().Add(2*h.redis.ReplyTimeout()))
 }
 
 // offerTarget makes eligible a replica that no write guard counts, once it has the writes so far.
@@ -297,23 +300,16 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) error
 	priority, err := h.redis.Priority(ctx)
 	wasEligible := err == nil && priority != config.NotEligible
 	h.makeIneligible(ctx, h.source)
-	var isDemoted, hasResumed atomic.Bool
+	var isDemoting atomic.Bool
+	var demoteErr error
 	demote := func() {
-		if !isDemoted.Swap(true) {
-			err := h.redis.IfSuspended(ctx, func(ctx context.Context) error { return h.redis.Demote(ctx, primary) })
-			hasResumed.Store(err != nil && h.redis.IsPrimary(ctx) && !h.redis.IsSuspended(ctx))
-			if !errors.Is(err, node.ErrNotSuspended) {
-				errlog.Warn(err, "handover: the old primary cannot be demoted")
-			}
-			h.hasDisconnected.Store(true)
-			if h.redis.IsReplica(ctx) {
-				h.resumeWrites(ctx, h.redis.SetGuard)
-			}
+		if !isDemoting.Swap(true) {
+			demoteErr = h.demote(ctx, primary)
 		}
 	}
 	// Sentinel sees the priority of the old primary only after the demotion. That must come before it replaces the new primary.
 	group.Go(func() {
-		for !isDemoted.Load() && node.RedisAt(h.cluster, primary).IsPrimary(ctx) {
+		for !isDemoting.Load() && node.RedisAt(h.cluster, primary).IsPrimary(ctx) {
 			poll.Sleep(poll.Short)
 		}
 		demote()
@@ -322,15 +318,32 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) error
 	demote()
 	h.releaseHooks()
 	group.Wait()
-	if hasResumed.Load() {
-		return fmt.Errorf("%w: %s is not demoted, since %w", ErrOutcomeUnknown, config.ShortName(h.source), node.ErrNotSuspended)
+	if demoteErr != nil && h.redis.IsPrimary(ctx) {
+		return fmt.Errorf("%w: %s is not demoted: %w", ErrOutcomeUnknown, config.ShortName(h.source), demoteErr)
 	}
+	errlog.Warn(demoteErr, "handover: the old primary cannot be demoted")
 	slog.Info("handover: done", "primary", primary)
 
 	h.failures.Record(h.restoreGuard(ctx, primary), guardNotRestored)
 	if wasEligible && !isHeld && !h.redis.IsStopping(ctx) {
 		h.restorePriorities(ctx, []string{h.source}, primary)
 	}
+	return nil
+}
+
+// demote makes the old primary a replica of the new one, unless it may have accepted writes since this handover paused it.
+func (h *Handover) demote(ctx context.Context, primary string) error {
+	brief, cancel := h.beforePauseCanEnd(ctx)
+	defer cancel()
+	err := h.redis.CheckSuspendedAt(brief, h.finalOffset)
+	if err == nil {
+		err = h.redis.Demote(brief, primary)
+	}
+	h.hasDisconnected.Store(true)
+	if !h.redis.IsReplica(ctx) {
+		return err
+	}
+	h.resumeWrites(ctx, h.redis.SetGuard) // Also if Sentinel or its own agent was first.
 	return nil
 }
 
@@ -459,8 +472,12 @@ func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
 }
 
-// pauseWrites suspends the old primary. A fence that this replaces is kept for resumeWrites.
+// pauseWrites stops the PINGs of the old primary and suspends it, so that its offset stays as it is. A fence that this replaces is
+// kept for resumeWrites.
 func (h *Handover) pauseWrites(ctx context.Context) error {
+	if err := h.redis.Set(ctx, config.PingSetting, noPing); err != nil {
+		return err
+	}
 	fence, err := h.redis.SuspendOverFence(ctx)
 	if node.IsTimeout(err) && h.mayBeReplaced(ctx) {
 		fence = config.StartGuard

@@ -8,7 +8,6 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/topology"
-	"pod-agent/internal/util/poll"
 )
 
 // handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, because only the pause stops writes
@@ -58,26 +57,22 @@ func (r Redis) IsSuspended(ctx context.Context) bool {
 	return err == nil && maxLag == 0
 }
 
-// ErrNotSuspended means that Suspend is no longer in effect.
-var ErrNotSuspended = errors.New("its pause has been ended")
-
-// IfSuspended calls act if Suspend is in effect. A handover uses it for the steps that replace this primary. If the handover has
-// stalled, the primary's own agent may have ended the pause and accepted writes since.
-//
-// The context of act has a deadline, for a stall after the check. That agent keeps the fence for longer.
-func (r Redis) IfSuspended(ctx context.Context, act func(context.Context) error) error {
-	ctx, cancel := context.WithDeadline(ctx, poll.Now().Add(3*r.ReplyTimeout()))
-	defer cancel()
-	var maxLag int
-	if err := repeatIfClosed(func() (err error) {
-		maxLag, err = r.Setting(ctx, config.MaxLagSetting)
+// CheckSuspendedAt returns an error unless Suspend is in effect, and this Redis has replicated nothing after offset. The offset
+// tells the caller's pause from a later one.
+func (r Redis) CheckSuspendedAt(ctx context.Context, offset int) error {
+	return repeatIfClosed(func() error {
+		maxLag, err := r.Setting(ctx, config.MaxLagSetting)
+		if err != nil {
+			return err
+		} else if maxLag != 0 {
+			return errors.New("its pause has been ended")
+		}
+		info, err := r.Info(ctx, Replication)
+		if err == nil && info.Offset != offset {
+			return fmt.Errorf("its offset has moved from %d to %d", offset, info.Offset)
+		}
 		return err
-	}); err != nil {
-		return err
-	} else if maxLag != 0 {
-		return ErrNotSuspended
-	}
-	return act(ctx)
+	})
 }
 
 // RestoreGuard undoes the fence of Suspend. It keeps one that a Sentinel or a read-only application has raised since.
