@@ -931,4 +931,4 @@ def test_charm_is_not_woken_during_pause(real_cluster: RealCluster):
     with notice_service(node), proxy_for(node, real_cluster.hosts, report_event):
         assert hand_over(node) == 0
         wait_until(lambda: node.notices, "the charm is notified")
-    assert in_pause == [[]]
+    assert in_pause[:1] == [[]]  # The clients are listed again if one had not logged in yet.
