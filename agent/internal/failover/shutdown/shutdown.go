@@ -80,14 +80,15 @@ func (s *shutdown) leavePrimaryRole(ctx context.Context) {
 	}
 }
 
-// waitToRetry keeps this replica running until no handover is in progress. It returns false if there is no time left to wait.
+// waitToRetry logs why this replica stays, and waits for the end of a handover if there is one. It returns false if there is no
+// time left to wait.
 //
 // A replica cannot withdraw during a handover. If it exited then and the handover failed, as when all pods stop at once, the
 // primary's min-replicas-to-write would still count it.
 func (s *shutdown) waitToRetry(ctx context.Context, postponed *postponement) (hasWaited bool) {
 	left := s.cluster.Limits.ShutdownWait - poll.Since(s.since)
 	if left <= 0 {
-		slog.Info("shutdown: this replica leaves the write guard as it is", "reason", "there is no time left to wait")
+		slog.Info("shutdown: no time is left to wait; this replica leaves the write guard as it is", "reason", postponed.reason)
 		return false
 	}
 	if postponed.reason != s.waitsFor {
