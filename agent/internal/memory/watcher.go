@@ -37,7 +37,8 @@ type Watcher struct {
 	fileBytes   int
 	pid         int
 	state       State
-	pause       time.Duration
+	pause       time.Duration // between two checks
+	busyPause   time.Duration // between two decisions while Redis does not reply
 	purges      bool
 	own         map[string]*ownership // by the name of the setting
 	option      config.MaxMemory      // as of the last check
@@ -64,6 +65,7 @@ func NewWatcher(c *config.Cluster) (w *Watcher, lines []string) {
 		cluster:   c,
 		fileBytes: int(volume.AOFSize() + files.Size(config.Snapshot)),
 		pause:     poll.Fast,
+		busyPause: poll.Fast,
 		own:       map[string]*ownership{},
 		option:    c.MaxMemory,
 		wake:      make(poll.Signal, 1),
@@ -179,15 +181,14 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 	return nil
 }
 
-// await runs a request, and keeps deciding meanwhile: a script that blocks Redis can still fill the memory. It does so
-// often, since the last decision may not have known of a fork.
+// await runs a request, and keeps deciding meanwhile: a script that blocks Redis can still fill the memory.
 func (w *Watcher) await(ctx context.Context, request func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		request()
 	}()
-	for poll.Wait(done, min(w.pause, poll.Fast)) {
+	for poll.Wait(done, w.busyPause) {
 		w.act(ctx, nil)
 	}
 }
@@ -225,7 +226,11 @@ func (w *Watcher) act(ctx context.Context, info *topology.Info) Decision {
 	} else if was && !is {
 		slog.Info("volume: growth is no longer stopped")
 	}
-	if w.state, w.pause = d.State, d.Pause; info != nil {
+	w.state, w.pause, w.busyPause = d.State, d.Pause, d.Pause
+	if o.Limit > 0 {
+		w.busyPause = min(d.Pause, poll.Fast) // This decision may not know of a fork yet.
+	}
+	if info != nil {
 		w.purges = d.Purges
 	}
 	return d
