@@ -398,15 +398,21 @@ def test_replica_slows_its_primary_to_write_its_first_aof(
     assert replica.pid("redis") == pid
 
 
+def start_with_slow_forks(make_cluster: ClusterFactory, limit: Limiter):
+    node, _ = start(make_cluster, limit, persists=True)
+    client = node.client()
+    client.config_set("auto-aof-rewrite-percentage", 0)
+    fill(client, "record:", RECORDS, 2000)
+    client.config_set("rdb-key-save-delay", 10_000)
+    return node
+
+
 @pytest.mark.long
 def test_rewrite_and_snapshot_are_ended_without_an_error(
     make_cluster: ClusterFactory, limit: Limiter
 ):
-    node, _ = start(make_cluster, limit, persists=True)
+    node = start_with_slow_forks(make_cluster, limit)
     client, pid = node.client(), node.pid("redis")
-    client.config_set("auto-aof-rewrite-percentage", 0)
-    fill(client, "record:", RECORDS, 2000)
-    client.config_set("rdb-key-save-delay", 10_000)
     for ended, start_fork in enumerate(("BGSAVE", "BGREWRITEAOF"), start=1):
         # One script copies every page, and Redis answers nobody from the fork until it has ended.
         batch = client.pipeline(transaction=False)
@@ -422,11 +428,8 @@ def test_rewrite_and_snapshot_are_ended_without_an_error(
 def test_fork_of_a_killed_redis_leaves_its_memory_to_the_next(
     make_cluster: ClusterFactory, limit: Limiter
 ):
-    node, _ = start(make_cluster, limit, persists=True)
+    node = start_with_slow_forks(make_cluster, limit)
     client, pid = node.client(), node.pid("redis")
-    client.config_set("auto-aof-rewrite-percentage", 0)
-    fill(client, "record:", RECORDS, 2000)
-    client.config_set("rdb-key-save-delay", 10_000)
     client.bgsave()
     os.kill(pid, signal.SIGKILL)
     wait_until(lambda: node.log("redis").count("Ready to accept") == 2, "Redis has loaded", 30)

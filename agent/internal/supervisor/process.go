@@ -54,8 +54,9 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 		err := child.command.Start()
 		if started <- err; err == nil {
 			_ = child.command.Wait() // exitStatus has the result.
-			if !isSentinel {         // A script of Sentinel may be fencing the primary.
-				// A fork outlives a Redis that was killed, and would keep the memory that the next one needs.
+			// A fork outlives a Redis that was killed, and would keep the memory that the next one needs. The children of Sentinel
+			// are spared, because a script may be fencing the primary.
+			if !isSentinel {
 				_ = syscall.Kill(-child.command.Process.Pid, syscall.SIGKILL) // Fails if there is none.
 			}
 			close(child.exited)
