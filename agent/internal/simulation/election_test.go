@@ -84,6 +84,18 @@ func (w *world) delayHellos(by time.Duration) {
 	}
 }
 
+// isolateAsItOpens adds a third unit, and cuts this primary off when it has started the first generation and admitted nobody.
+func (u *unit) isolateAsItOpens(d time.Duration) {
+	u.addThirdUnit()
+	u.settle(30*second, 0)
+	u.hasQuorum = true
+	u.before("JOIN", func() { u.running.sleep(d) })
+	u.plan(u.planned, nil)
+	u.until(u.redis.isOpen)
+	u.trap = nil
+	u.isolate(d)
+}
+
 func TestScriptsOfVoters(t *testing.T) {
 	runScripts(t, []script{
 		{"the record goes with the file", withQuorum, func(w *world, a, b, c *unit) {
@@ -230,16 +242,32 @@ func TestScriptsOfElections(t *testing.T) {
 			w.settle(reviveAfter+60*second, step)
 		}},
 		{"the primary is cut off as it starts the first generation", two, func(w *world, a, b, c *unit) {
-			w.addThirdUnit()
-			w.settle(30*second, 0)
-			w.hasQuorum = true
-			w.before("JOIN", func() { w.running.sleep(8 * second) })
-			w.plan(w.planned, nil)
-			w.until(a.redis.isOpen)
-			w.trap = nil
-			a.isolate(8 * second)
+			a.isolateAsItOpens(8 * second)
 			w.settle(30*second, untilFenced)
 			w.require(w.lastWriter != a, "its successor keeps the writes since")
+		}},
+		{"a first generation is ended before it is passed over", two, func(w *world, a, b, c *unit) {
+			a.isolateAsItOpens(15 * second)
+			w.until(func() bool { return b.redis.isPrimary() || c.redis.isPrimary() })
+			a.isolate(2 * second)
+			w.until(func() bool { return b.redis.isOpen() || c.redis.isOpen() })
+			w.require(!a.redis.isOpen(), "a unit that joins it late can confirm nothing")
+			w.settle(60*second, untilFenced)
+		}},
+		{"a first generation is not passed over without the votes since its end", two, func(w *world, a, b, c *unit) {
+			a.isolateAsItOpens(15 * second)
+			w.until(func() bool { return b.redis.isPrimary() || c.redis.isPrimary() })
+			a.isolate(2 * second)
+			w.before("VOTE", func() {
+				if a.volume.record.Latest() > 1 {
+					w.trap = nil
+					w.running.isolate(1500 * ms)
+				}
+			})
+			w.until(func() bool { return w.trap == nil })
+			w.runFor(1400 * ms)
+			w.require(!b.redis.isOpen() && !c.redis.isOpen(), "it waits")
+			w.settle(60*second, untilFenced)
 		}},
 		{"a primary whose file is suspended is elected again", withQuorum, func(w *world, a, b, c *unit) {
 			a.agent.isSuspended, a.redis.guard = true, config.StartGuard

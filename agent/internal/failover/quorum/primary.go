@@ -61,8 +61,8 @@ func (k *task) replicateIfUnchecked(ctx context.Context, primary string) error {
 	return k.unit.replicateUnchecked(ctx, c)
 }
 
-// bootstrap runs the first election, on a primary that has no saved election state. It starts generation 1 once every unit has
-// replied that it knows of no earlier election. Until then, replication works as it does without failover-quorum.
+// bootstrap runs the first election, on a primary that has no saved election state. It starts a generation once every unit has
+// replied, if no earlier one has had a majority. Until then, replication works as it does without failover-quorum.
 func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
@@ -86,8 +86,17 @@ func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool)
 	if len(all.ready().votes().missing(members)) > 0 || !hasCompleteAOF || !c.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
 	}
+	g := Generation{latest + 1, c.Host, slices.Sorted(slices.Values(members))}
+	if latest > 0 {
+		// A blank unit may join the earlier generation until that has ended, so only the votes after its end count.
+		if err := k.endEarlier(ctx, all.votes(), g); err != nil {
+			return err
+		}
+		if all = k.survey(ctx, own, nil); len(all.votes().missing(members)) > 0 || !all.votes().LackMajority() {
+			return nil
+		}
+	}
 	return k.whilePaused(ctx, func() error {
-		g := Generation{latest + 1, c.Host, slices.Sorted(slices.Values(k.existing()))}
 		if _, err := k.unit.open(ctx, c, g, own); err != nil {
 			return err
 		}
@@ -95,6 +104,18 @@ func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool)
 		k.admitBlank(ctx, all, g)
 		return nil
 	})
+}
+
+// endEarlier has each unit with a record promise g, so that it confirms no more writes.
+func (k *task) endEarlier(ctx context.Context, votes Votes, g Generation) error {
+	for _, each := range votes {
+		if each.Record.IsBlank() {
+			continue
+		} else if _, err := call(ctx, k.cluster, each.Host, verbPromise, request{Generation: g}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // isMajorityBlank reports whether most units know of no election. A unit whose agent has not voted shows that by its masteruser, so
