@@ -541,6 +541,28 @@ def test_volumes_that_are_full_of_history_recover_one_at_a_time(form, size: int)
 
 
 @pytest.mark.extended
+def test_replica_does_not_use_up_its_full_volume_while_it_measures_the_data(form):
+    cluster = form(2)
+    client, replica = cluster.primary_node.client(), cluster.nodes[cluster.replicas[0]]
+    for _ in range(3):
+        client.mset({str(number): os.urandom(MIB // 4) for number in range(20)})
+    assert client.wait(1, 10_000) == 1
+    wait_for_aof(replica)
+    replica.client().config_set("rdb-key-save-delay", 100_000)
+    fill(replica, leaving=FULL_BELOW * 3 // 4)
+    wait_until(lambda: replica.client().info()["rdb_bgsave_in_progress"], "it measures the data")
+
+    def has_measured() -> bool:
+        client.set("0", os.urandom(MIB // 16))
+        return "the data is measured" in replica.log("redis")
+
+    wait_until(has_measured, "the data is measured", interval_s=0.01)
+    wait_until(lambda: "written anew" in replica.log("redis"), "it replaces its file")
+    assert_no_rewrite_has_failed(cluster)
+    assert client.info()["sync_full"] == 1
+
+
+@pytest.mark.extended
 @pytest.mark.parametrize("size", [2, 3])
 def test_stopped_replicas_recover_from_volumes_that_are_full_of_history(form, size: int):
     cluster = form(size)

@@ -38,6 +38,9 @@ func (t *tick) watchHistory() {
 	if m.fencedHost != "" && !(m.isSuspended && t.isStillFenced(m.fencedHost)) {
 		m.fencedHost = ""
 	}
+	if t.lacksVolume() && r.AOFEnabled {
+		t.again(soon) // Many keys may expire at any moment, or the primary may resume.
+	}
 	switch {
 	case t.fullBelow() == 0 || r.SyncState() != topology.HasData || r.HasFork():
 	case t.mayReplaceAOF():
@@ -132,7 +135,6 @@ func (t *tick) mustSuspendAOF() bool {
 		m.bytesAtFence = 0
 		return false
 	}
-	t.again(soon) // Many keys may expire at any moment.
 	isFenced := r.IsFenced() && !r.IsLocked
 	if !r.IsMaster() {
 		if !r.IsReplica() || t.primary() == nil {

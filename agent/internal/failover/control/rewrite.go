@@ -109,6 +109,14 @@ func (t *tick) watchRewrites() {
 	default:
 		m.pause = 0
 	}
+	// A replica has no fence. It would use up a full volume before the measurement lets it replace its AOF.
+	if r.IsReplica() && r.AOFEnabled && v.FreeBytes < t.fullBelow() && t.isMeasuring() {
+		t.slowWrites()
+	}
+}
+
+func (t *tick) isMeasuring() bool {
+	return t.needsMeasurement() && !t.Memory.volume.rewrite.measuredAt.IsZero()
 }
 
 // isSpaceSettled reports whether the last rewrite ended long enough ago for its space to count as free again.
@@ -244,7 +252,7 @@ func (t *tick) keepRoomDuringFork(size int64) {
 	v, m, r := t.Volume, &t.Memory.volume.rewrite, &t.Redis
 	switch {
 	case !r.AOFEnabled:
-	case t.needsMeasurement() && !m.measuredAt.IsZero():
+	case t.isMeasuring():
 		// A rewrite may turn out to fit. It would free what is overwritten, and part of what the data grows by if that compresses.
 		overwritten := v.FileBytes - m.pending.aofBytes - max(0, int64(r.DatasetMemory)-m.pending.memoryBytes)
 		t.slowWritesIf(overwritten > t.fullBelow()/2 && t.rewriteFits(m.sample.diskBytes) || t.isRoomTight(t.likelyBytes()))
@@ -260,7 +268,13 @@ func (t *tick) isRoomTight(size int64) bool {
 }
 
 func (t *tick) slowWritesIf(isTight bool) {
-	if isTight && !t.Memory.StopsGrowth() && !t.lacksVolume() && !t.Memory.StandbyEpoch.IsReadOnly() {
+	if isTight && !t.Memory.StopsGrowth() && !t.lacksVolume() {
+		t.slowWrites()
+	}
+}
+
+func (t *tick) slowWrites() {
+	if !t.Memory.StandbyEpoch.IsReadOnly() {
 		m := &t.Memory.volume.rewrite
 		if t.since(m.slowedAt) >= minVolumeRetry {
 			t.emit(Action{Kind: Log}.info("volume: writes are slowed, so that the rewrite fits"))
