@@ -73,6 +73,20 @@ func TestAOFIsReplacedOnlyWhileAMajorityKeepsTheData(t *testing.T) {
 	}
 }
 
+func TestFullReplicaSlowsWritesOnlyAtTheStartOfAMeasurement(t *testing.T) {
+	u := fullOfHistory(t, b)
+	u.memory.volume.rewrite.sample = sample{}
+	if !u.decides(MeasureData) {
+		t.Fatal("the data is not measured")
+	}
+	if u.Redis.Saving = true; !u.decides(SlowWrites) {
+		t.Error("writes are not slowed")
+	}
+	if u.now = u.now.Add(maxSlowMeasurement); u.decides(SlowWrites) {
+		t.Error("writes are still slowed")
+	}
+}
+
 func TestRestartedReplicaReplacesItsAOFOnlyWhileThePrimaryKeepsTheData(t *testing.T) {
 	for name, each := range map[string]struct {
 		change  func(u *unit, primary, other *topology.Redis)

@@ -14,6 +14,8 @@ const (
 	rewriteGrace = time.Second
 	// Redis starts its own rewrites without regard to the volume, so it may do so only with this much to spare.
 	autoRewriteMargin = 64 << 20
+	// Clients are slowed for a full replica only this long. After that, its stop and a full sync cost them less.
+	maxSlowMeasurement = 5 * time.Second
 )
 
 // sample is the size of the data on disk at one moment. The zero value describes an empty Redis.
@@ -110,7 +112,8 @@ func (t *tick) watchRewrites() {
 		m.pause = 0
 	}
 	// A replica has no fence. It would use up a full volume before the measurement lets it replace its AOF.
-	if r.IsReplica() && r.AOFEnabled && v.FreeBytes < t.fullBelow() && t.isMeasuring() {
+	isFullReplica := r.IsReplica() && r.AOFEnabled && v.FreeBytes < t.fullBelow()
+	if isFullReplica && t.isMeasuring() && t.since(m.measuredAt) < maxSlowMeasurement {
 		t.slowWrites()
 	}
 }
