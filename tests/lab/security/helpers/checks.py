@@ -92,8 +92,9 @@ def transport_mismatch(cluster: Cluster, wanted: str) -> list[str]:
         record = json.loads(cluster.peer_databags()[unit].get("tls") or '{"wants": "plain"}')
         modes = [
             "plain" if record.get(key, "plain") in ("plain", "") else "tls"
-            for key in ("wants", "redis", "sentinel", "connections")
+            for key in ("wants", "redis", "sentinel")
         ]
+        modes.append(record.get("connections") or "plain")  # "either" until the old ones close.
         if modes != [wanted] * 4:
             found.append(f"{unit} is at {modes}")
     return found
