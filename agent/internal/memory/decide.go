@@ -73,7 +73,8 @@ type State struct {
 	loweredAtUse             int    // memory use when maxmemory was last lowered
 	formerPolicy             string // the maxmemory-policy to go back to once growth may resume
 	stoppedData              int    // the data at the last decision that stopped growth
-	gap                      bound  // between that and Stopped
+	stoppedClients           int    // the buffers of clients then
+	gap                      bound  // between stoppedData and Stopped
 	clients, reply, replicas bound
 	fork                     fork
 	failedForks              int // in a row, and for a unit

@@ -29,10 +29,11 @@ func (d *Decision) stopGrowth(o *Observation, now time.Time) {
 		// The gap below the data is what an operator evicts by turning eviction on, so it is narrow. It widens while deletes could
 		// cross it between two checks. Redis logs each change.
 		data := r.UsedMemory - r.UncountedMemory - r.ClientMemory
-		wanted := d.gap.follow(max(data/64, min(8*(d.stoppedData-data), data/2)), now)
+		deleted := d.stoppedData - data - max(0, r.ClientMemory-d.stoppedClients) // Redis counts a new buffer as a client's only later.
+		wanted := d.gap.follow(max(data/64, min(8*deleted, data/2)), now)
 		if gap := data - d.Stopped; d.Stopped == 0 || gap < wanted/2 || gap > 2*wanted {
 			d.Stopped = max(1, data-wanted)
 		}
-		d.stoppedData = data
+		d.stoppedData, d.stoppedClients = data, r.ClientMemory
 	}
 }

@@ -34,6 +34,17 @@ func TestMaxMemoryStaysBelowTheDataUntilTheVolumeHasRoom(t *testing.T) {
 	}
 }
 
+func TestBuffersOfClientsAreNotTakenForDeletes(t *testing.T) {
+	u := stopped(t)
+	u.use(320)
+	u.Redis.ClientMemory = 2 * mib
+	u.use(320)
+	u.expectMaxMemory(295)
+	u.Redis.UsedMemory, u.Redis.ClientMemory = 298*mib, 0
+	u.use(320)
+	u.expectMaxMemory(295)
+}
+
 func TestStoppedGrowthLeavesTheBoundsOfClients(t *testing.T) {
 	u := stopped(t)
 	before := u.Settings
