@@ -190,7 +190,12 @@ def test_full_cache_is_restored_to_point_in_time_without_restart(tmp_path):
         with object_store.related(cluster.model, APP, tmp_path):
             cluster.model.wait_idle()
             script = "for n = 1, 2000 do redis.call('SETRANGE', ARGV[1] .. n, 9999, 'x') end"
-            cluster.ask(unit, "redis", *(f'EVAL "{script}" 0 page:{n}:' for n in range(18)))
+            fills = [f'EVAL "{script}" 0 page:{n}:' for n in range(18)]
+            cluster.ask(unit, "redis", *fills[:10])
+            # LRU counts whole seconds. Without older pages, it may evict the writers' keys.
+            age = "OBJECT IDLETIME page:9:2000"
+            cluster.until(lambda: [] if int(cluster.ask(unit, "redis", age)[0]) > 2 else [age])
+            cluster.ask(unit, "redis", *fills[10:])
             assert "evicted_keys:0" not in cluster.ask(unit, "redis", "INFO stats")
             cluster.model.config(APP, {"continuous-backup": True})
             cluster.settle(1)
