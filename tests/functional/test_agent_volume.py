@@ -43,7 +43,10 @@ def volume(node: Node) -> Path:
 
 
 def fill(node: Node, leaving: int = 0) -> None:
-    """Occupy the volume but for ``leaving`` bytes."""
+    """Occupy the volume but for ``leaving`` bytes, in one step as the pod agent sees it.
+
+    An agent that checks halfway through starts a rewrite, whose room the filler then takes.
+    """
 
     def allocate() -> bool:
         with (volume(node) / "filler").open("wb") as file:
@@ -56,7 +59,11 @@ def fill(node: Node, leaving: int = 0) -> None:
                 return False  # The AOF has grown since the measurement.
         return True
 
-    wait_until(allocate, "the volume is filled")
+    with contextlib.ExitStack() as stack:
+        if node.is_running("redis"):
+            os.kill(node.agent_pid, signal.SIGSTOP)
+            stack.callback(os.kill, node.agent_pid, signal.SIGCONT)
+        wait_until(allocate, "the volume is filled")
 
 
 def free(node: Node) -> None:
@@ -544,9 +551,10 @@ def test_volumes_that_are_full_of_history_recover_one_at_a_time(form, size: int)
 def test_replica_does_not_use_up_its_full_volume_while_it_measures_the_data(form):
     cluster = form(2)
     client, replica = cluster.primary_node.client(), cluster.nodes[cluster.replicas[0]]
-    for _ in range(3):
-        client.mset({str(number): os.urandom(MIB // 4) for number in range(20)})
-    assert client.wait(1, 10_000) == 1
+    # After a request of megabytes, Redis can report so little data that no measurement is due.
+    for number in range(60):
+        client.set(str(number % 20), os.urandom(MIB // 4))
+        assert client.wait(1, 10_000) == 1
     wait_for_aof(replica)
     replica.client().config_set("rdb-key-save-delay", 100_000)
     fill(replica, leaving=FULL_BELOW * 3 // 4)
