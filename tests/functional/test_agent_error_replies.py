@@ -23,7 +23,7 @@ from trials.clients import replies, wire
 
 @pytest.fixture(autouse=True)
 def _relaxed_client_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Sentinel waits for a dead replica until failover-timeout, as down-after is relaxed too."""
+    """These tests count errors and retries; a busy machine may prolong the pause."""
     monkeypatch.setattr(replies, "TIMEOUT_S", REPLY_TIMEOUT_S)
 
 
@@ -58,11 +58,12 @@ def test_clients_that_retry_once_see_no_error_during_handover(
 
 
 @pytest.mark.extended
+@pytest.mark.real_timing
 def test_new_primary_does_not_refuse_writes_while_old_one_is_its_only_replica(
     real_cluster: RealCluster,
 ):
+    """Sentinel ends its failover only once it reports the dead replica down."""
     old, (target, gone) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.shorten_failover_timeout()
     real_cluster.lose_replica(gone)
     with no_error_replies(real_cluster):
         assert hand_over(old, target) == 0
