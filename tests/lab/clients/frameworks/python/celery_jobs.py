@@ -10,10 +10,9 @@ from report import send_each, work
 
 app = Celery("jobs", broker=os.environ["REDIS_URL"], backend=os.environ["REDIS_URL"])
 if "DEAD_NODE_SETTINGS" in os.environ:
-    # Without the retries the worker reconnects, but its pools still hold dead connections.
-    # It then loses the job that it has just taken, or cannot store the result.
-    app.conf.broker_transport_options = {"socket_timeout": 5, "retry_on_timeout": True}
-    # For the result backend:
+    # With retry_on_timeout here, the worker can hang once Redis has closed its connections.
+    app.conf.broker_transport_options = {"socket_timeout": 5}
+    # Without the retry, the result backend fails on a dead connection of its pool.
     app.conf.redis_socket_timeout = 5
     app.conf.redis_retry_on_timeout = True
 
