@@ -1,5 +1,7 @@
 # `make help` lists the usual targets, and `make help-all` all. Each one installs what it needs.
 #
+# IMAGE selects the server of each test, trial and benchmark; see lab/README.md.
+#
 # tox runs the same targets with BIN=<its environment>/bin, which skips the installation.
 
 SHELL := /bin/bash
@@ -44,7 +46,6 @@ SHFMT := $(BIN)/shfmt -i 4 -ci
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 IN_PARALLEL := --no-print-directory --output-sync --jobs 2 BIN=$(BIN)
-IMAGE_FLAG := $(if $(IMAGE),--image $(IMAGE))
 TLS_FILES_FLAG := $(if $(TLS_FILES),--tls-files=$(TLS_FILES))
 SEED_FLAG := $(if $(SEED),--seed $(SEED))
 
@@ -62,8 +63,8 @@ help: ## List the usual targets
 help-all: ## List all targets, with fault injection, soak tests and benchmarks
 	@awk -F ':.*## ' '/^##@/ {print "\n" substr($$0, 5)} /^[a-z-]+:.*## / {printf "  %-19s %s\n", $$1, $$2}' Makefile
 
-demo: $(lab_done) ## Deploy in the lab, inject faults and count lost writes (IMAGE)
-	@$(PYTHON_M) trials.demo $(IMAGE_FLAG)
+demo: $(lab_done) ## Deploy in the lab, inject faults and count lost writes
+	@$(PYTHON_M) trials.demo
 
 setup: ## Install everything that the targets need
 	@scripts/setup
@@ -187,11 +188,11 @@ integration: $(setup_done) ## The packed charm on the current controller (TLS_FI
 
 ##@ Fault injection
 
-chaos-matrix: $(setup_done) ## Each single fault under writers (IMAGE, ARGS)
-	@$(PYTHON_M) trials.chaos.faults $(IMAGE_FLAG) $(ARGS)
+chaos-matrix: $(setup_done) ## Each single fault under writers (ARGS)
+	@$(PYTHON_M) trials.chaos.faults $(ARGS)
 
-chaos-pitr: $(setup_done) ## Ten minutes of random faults with continuous backup, then five restores (IMAGE, ARGS)
-	@$(PYTHON_M) trials.chaos.pitr_restores $(IMAGE_FLAG) $(ARGS)
+chaos-pitr: $(setup_done) ## Ten minutes of random faults with continuous backup, then five restores (ARGS)
+	@$(PYTHON_M) trials.chaos.pitr_restores $(ARGS)
 
 chaos-standby: $(setup_done) ## A standby of each source version on each image, under faults (SEED, FAULTS, ARGS)
 	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_standby_differential.py -s $(ARGS)
@@ -201,11 +202,11 @@ chaos-alerts: $(setup_done) ## Which alert each fault raises in Prometheus, and 
 
 ##@ Soak tests
 
-soak-faults: $(setup_done) ## An hour of random faults (IMAGE, SEED, ARGS)
-	@$(PYTHON_M) trials.chaos.faults --nemesis 3600 $(IMAGE_FLAG) $(SEED_FLAG) $(ARGS)
+soak-faults: $(setup_done) ## An hour of random faults (SEED, ARGS)
+	@$(PYTHON_M) trials.chaos.faults --nemesis 3600 $(SEED_FLAG) $(ARGS)
 
-soak-quorum: $(setup_done) ## An hour of overlapping faults under writers that use WAIT (IMAGE, SEED, OFF, ARGS)
-	@$(PYTHON_M) trials.chaos.confirmed_writes $(IMAGE_FLAG) $(SEED_FLAG) $(if $(OFF),--off) $(ARGS)
+soak-quorum: $(setup_done) ## An hour of overlapping faults under writers that use WAIT (SEED, OFF, ARGS)
+	@$(PYTHON_M) trials.chaos.confirmed_writes $(SEED_FLAG) $(if $(OFF),--off) $(ARGS)
 
 soak-mixed: $(setup_done) ## An hour of operator commands under faults, on random configurations (SEED, ARGS)
 	@LAB_COMPILED=1 $(PYTHON_M) trials.chaos.mixed $(SEED_FLAG) $(ARGS)
@@ -224,8 +225,8 @@ soak-versions: $(setup_done) ## Each upgrade of Redis and its rollback ten times
 
 ##@ Benchmarks, for an idle machine
 
-bench: $(setup_done) ## Deployment, scaling and failover (CHARM, IMAGE, BESIDE, ARGS)
-	@$(PYTHON_M) trials.bench.hook_cost $(if $(CHARM),--charm $(CHARM)) $(IMAGE_FLAG) $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
+bench: $(setup_done) ## Deployment, scaling and failover (CHARM, BESIDE, ARGS)
+	@$(PYTHON_M) trials.bench.hook_cost $(if $(CHARM),--charm $(CHARM)) $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
 bench-changes: $(setup_done) ## The cost of each action and routine change, also with large inputs (BESIDE, ARGS)
 	@$(PYTHON_M) trials.bench.changes $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
@@ -257,8 +258,8 @@ bench-backup: $(setup_done) ## A backup compared with rclone, and replay compare
 bench-large-backup: $(setup_done) ## Backup and restore of 1 GB under writes
 	$(PYTEST) tests/lab/test_large_backup.py -s
 
-bench-large-data: $(setup_done) ## Routine operations with 1.5 and 15 million keys under writes (IMAGE, ARGS)
-	@$(PYTHON_M) trials.bench.large_data $(IMAGE_FLAG) $(ARGS)
+bench-large-data: $(setup_done) ## Routine operations with 1.5 and 15 million keys under writes (ARGS)
+	@$(PYTHON_M) trials.bench.large_data $(ARGS)
 
 bench-workloads: $(setup_done) ## Ordinary workloads through routine operations, beside a bare Redis (BESIDE, ARGS)
 	@$(PYTHON_M) trials.bench.workloads $(ARGS) $(if $(BESIDE),--charm . $(BESIDE))

@@ -1,8 +1,8 @@
-"""Builds and caches root file systems that stand in for OCI images.
+"""Caches the root file systems of OCI images, and builds stand-ins for them.
 
-Each image is described by ``recipes/NAME.yaml``. The build needs no privileges and runs no package
-code: apt resolves and verifies Debian packages, dpkg unpacks them, and the recipe replaces their
-maintainer scripts. Only the mirror URL is read from the host's package state.
+Each stand-in is described by ``recipes/NAME.yaml``. The build needs no privileges and runs no
+package code: apt resolves and verifies Debian packages, dpkg unpacks them, and the recipe replaces
+their maintainer scripts. Only the mirror URL is read from the host's package state.
 """
 
 import fcntl
@@ -12,14 +12,14 @@ import os
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
 import yaml
 
-from lab import sandbox
+from lab import oci, sandbox
 from lab.programs import MissingProgram, require
 
 RECIPES = Path(__file__).with_name("recipes")
@@ -134,6 +134,8 @@ def _frozen(value: Any) -> Any:
 
 def standing_for(reference: str) -> str | None:
     """Return the name of the recipe that replaces an OCI image reference, if any."""
+    if reference.startswith(oci.TRANSPORTS):
+        return None
     # The first component is a registry host only if it has a dot or a port, or is localhost.
     plain = reference.partition("@")[0]
     head, slash, rest = plain.partition("/")
@@ -147,8 +149,8 @@ def image(reference: str, cache: Path) -> Image:
     """Return an image from the cache, building it if necessary.
 
     Args:
-        reference: a recipe name, an OCI reference that a recipe replaces, or a root file system
-            directory (``/`` for the host's).
+        reference: a recipe name, an OCI reference that a recipe replaces, a root file system
+            directory (``/`` for the host's), or a real image after one of ``oci.TRANSPORTS``.
         cache: cache directory; safe to share between processes.
 
     Raises:
@@ -156,25 +158,34 @@ def image(reference: str, cache: Path) -> Image:
     """
     if reference not in names() and os.path.isdir(reference):
         return Image(str(Path(reference).resolve()))
-    return _cached_image(recipe(standing_for(reference) or reference), cache)
-
-
-def _cached_image(wanted: Recipe, cache: Path) -> Image:
     limited = os.geteuid() != 0 or not sandbox.in_host_user_namespace()
-    identity = json.dumps([asdict(wanted), limited, os.geteuid()], sort_keys=True)
+    if reference.startswith(oci.TRANSPORTS):
+        try:
+            key = [oci.digest(reference), Path(oci.__file__).read_text(encoding="utf-8"), limited]
+            return _cached("oci", key, lambda scratch: _fetch(reference, scratch, limited), cache)
+        except (oci.FetchError, MissingProgram) as e:
+            raise ImageError(f"image {reference} could not be fetched: {e}") from e
+    wanted = recipe(standing_for(reference) or reference)
+    key = [asdict(wanted), limited]
+    return _cached(wanted.name, key, lambda scratch: _make(wanted, scratch, limited), cache)
+
+
+def _cached(name: str, key: object, make: Callable[[Path], dict[str, Any]], cache: Path) -> Image:
+    """Return the image that ``key`` identifies; ``make`` works like ``_make`` if it is missing."""
+    identity = json.dumps([key, os.geteuid()], sort_keys=True)
     source = Path(__file__).read_bytes()
     digest = hashlib.sha256(source + identity.encode()).hexdigest()[:16]
     home = cache / "images"
     home.mkdir(parents=True, exist_ok=True)
-    place = home / f"{wanted.name}-{digest}"
+    place = home / f"{name}-{digest}"
     record = place / "image.json"
     # Lock per image, so that a slow build does not block users of other images.
-    with (home / f"{wanted.name}.lock").open("w") as lock:
+    with (home / f"{name}.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not record.exists():
-            scratch = Path(tempfile.mkdtemp(prefix=f"{wanted.name}-making-", dir=home))
+            scratch = Path(tempfile.mkdtemp(prefix=f"{name}-making-", dir=home))
             try:
-                made = _make(wanted, scratch, limited)
+                made = make(scratch)
                 (scratch / "made").mkdir()
                 os.rename(scratch / "root", scratch / "made" / "root")
                 text = json.dumps(made, indent=1)
@@ -184,6 +195,16 @@ def _cached_image(wanted: Recipe, cache: Path) -> Image:
                 shutil.rmtree(scratch, ignore_errors=True)
     kept = json.loads(record.read_text(encoding="utf-8"))
     return Image.from_json({**kept, "root": str(place / "root")})
+
+
+def _fetch(source: str, scratch: Path, limited: bool) -> dict[str, Any]:
+    """Like ``_make``, for a real image."""
+    env, entries = oci.unpack(source, scratch)
+    owned = []
+    for entry in entries:
+        uid, gid = (each % _MAPPED_IDS if limited else each for each in (entry.uid, entry.gid))
+        owned.append(asdict(Ownership(entry.name, uid, gid, entry.mode & 0o7777)))
+    return {"env": env, "owned": owned, "source": source, "digest": oci.digest(source)}
 
 
 def _make(wanted: Recipe, scratch: Path, limited: bool) -> dict[str, Any]:

@@ -79,7 +79,7 @@ class Cluster:
         settings: lab settings of the model.
         config: charm config.
         tls: enable TLS, with certificates from file resources.
-        image: the workload image; empty for the charm's default.
+        image: the workload image; empty for the one that ``$IMAGE`` selects.
         app: the application name.
     """
 

@@ -20,6 +20,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from lab import server_image
 from lab.client import LabError, Model
 from lab.packing import read_meta
 from trials import object_store, pitr
@@ -360,12 +361,11 @@ def draw_chart(demo: Demo) -> str:
     )
 
 
-def deploy(cluster: Cluster, name: str, progress: Progress, image: str = "") -> None:
+def deploy(cluster: Cluster, name: str, progress: Progress) -> None:
     """Deploy three units and wait until they are healthy, or raise ``ClusterError``."""
     start_s = time.monotonic()
     progress.say(f"Deploying 3 units of {name} in the lab, with real Redis and Pebble")
-    if image:
-        progress.say(f"   made from image {image}")
+    progress.say(f"   the server is {server_image.describe()}")
 
     def report(found: list[str]) -> None:
         if found:
@@ -434,7 +434,7 @@ def save_log(model: Model, file: Path) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="demo", description=__doc__)
     parser.add_argument("--charm", type=Path, default=ROOT, help="the charm's directory")
-    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
+    server_image.add_option(parser)
     parser.add_argument("--svg", type=Path, default=Path("demo.svg"), help="chart output file")
     parser.add_argument("--model", default="demo", help="the model's name")
     parser.add_argument("--keep", action="store_true", help="leave the model running")
@@ -443,11 +443,11 @@ def main() -> int:
     start_s, load = time.monotonic(), os.getloadavg()[0]
 
     charm = options.charm.resolve()
-    cluster = Cluster(options.model, charm, image=options.image)
+    cluster = Cluster(options.model, charm)
     model = cluster.model
     passed = False
     try:
-        deploy(cluster, read_meta(charm).name, progress, options.image)
+        deploy(cluster, read_meta(charm).name, progress)
         passed = run(cluster, options.svg, progress, load)
     except TRIAL_ERRORS as e:
         print(short(f"FAILED: {e}"))

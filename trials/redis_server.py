@@ -12,8 +12,7 @@ import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-from lab.client import cache
-from lab.images import image as lab_image
+from lab import server_image
 from lab.timeouts import scaled
 from lab.waiting import wait_until
 from trials import processes
@@ -30,7 +29,7 @@ class RedisServer:
         options: further arguments of the server, which override the others.
         host: a loopback address; without one, the server listens only on ``socket``.
         image: the lab image that provides the server, such as ``redis-6.2``; it is built if the
-            lab does not have it yet. By default this machine's ``redis-server`` runs.
+            lab does not have it yet. By default, the one that ``$IMAGE`` selects.
         password: the password of ``client``. Without ``acl``, the server requires it, and sends it
             to its primary.
         user: the user of ``client``, from ``acl``.
@@ -54,7 +53,7 @@ class RedisServer:
         sentinel: str = "",
         saves: bool = False,
     ):
-        command = _command_of(image) if image else ["redis-server"]
+        command = server_image.command(image=image)
         self._temporary = TemporaryDirectory(prefix="redis-")
         self.folder = Path(self._temporary.name)
         self.socket = str(self.folder / "redis.sock")
@@ -178,16 +177,3 @@ class RedisServer:
         """Wait until this replica has applied all that ``primary`` has in its stream now."""
         offset = primary.info("master_repl_offset")
         wait_until(lambda: self.info("master_repl_offset") >= offset, "the replica has caught up")
-
-
-def _command_of(image: str) -> list[str]:
-    """Return the command that runs the server of a lab image outside a container.
-
-    The image's own loader starts it, because the image's C library may be newer than the
-    machine's.
-    """
-    root = Path(lab_image(image, cache()).root)
-    program, *_ = (*root.glob("usr/local/bin/*-server"), *root.glob("usr/bin/*-server"))
-    libraries = next(root.glob("usr/lib/*-linux-gnu"))
-    loader = next(libraries.glob("ld-linux*"))
-    return [str(loader), "--library-path", f"{libraries}:{root}/usr/local/lib", str(program)]

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from lab import Model
+from lab import Model, server_image
 from lab.network import CLIENTS
 from lab.waiting import wait_until_clear
 from trials import preload, servers
@@ -94,7 +94,15 @@ def bare_redis(model: Model, folder: Path, *options: str, port: int = 6379) -> I
     """Run an empty Redis with a password until the block ends."""
     node = Node(model, CLIENTS, BARE_PASSWORD, port)
     folder.mkdir(exist_ok=True)
-    command = ["redis-server", "--bind", CLIENTS, "--port", str(port), "--dir", str(folder)]
+    command = [
+        *server_image.command(),
+        "--bind",
+        CLIENTS,
+        "--port",
+        str(port),
+        "--dir",
+        str(folder),
+    ]
     command += ["--save", "", "--repl-diskless-sync-delay", "0", "--requirepass", BARE_PASSWORD]
 
     def check_ready() -> None:

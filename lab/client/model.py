@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
-from lab import images, sandbox
+from lab import images, sandbox, server_image
 from lab.bases import OWN, BaseError, base_of, python_home
 from lab.client.errors import ActionResult, LabError
 from lab.client.faults import Faults
@@ -65,8 +65,9 @@ class Model(Kubectl, StatusQueries, Faults):
             charm_dir: the charm's source directory, a packed charm, or an unpacked one.
             app: application name; defaults to the charm's name.
             resources: by resource name, a file path or an image. An image is a recipe name (see
-                ``lab.images``), a root file system directory, or ``/`` for the host's root. It
-                defaults to the recipe matching ``upstream-source``, else the host's root.
+                ``lab.images``), a real image, a root file system directory, or ``/`` for the
+                host's root. It defaults to the recipe matching ``upstream-source``, else the
+                host's root. ``$IMAGE`` replaces the default Redis (see ``lab.server_image``).
             settings: model-wide settings, see ``lab.model.Settings``.
             base: such as ``ubuntu@24.04``; selects the Python for packing and for the charm
                 container. Defaults to a packed charm's base, or to the lab's own interpreter.
@@ -148,13 +149,13 @@ class Model(Kubectl, StatusQueries, Faults):
             if kind == "file":
                 kept[name] = self._store_file(name, value)
             elif kind == "oci-image":
-                made[name] = images.image(value, cache()).as_json()
+                made[name] = server_image.for_resource(value).as_json()
         for name, spec in declared.items():
             source = str(spec.get("upstream-source") or "")
             if name not in (*kept, *given) and source and spec.get("type") == "oci-image":
                 kept[name] = source
-                if stand_in := images.standing_for(source):
-                    made[name] = images.image(stand_in, cache()).as_json()
+                if images.standing_for(source):
+                    made[name] = server_image.for_resource(source).as_json()
         return kept, made
 
     def _store_file(self, name: str, path: str) -> str:
@@ -233,7 +234,7 @@ class Model(Kubectl, StatusQueries, Faults):
         if name not in declared:
             raise LabError(f'application "{app}" has no resource "{name}"')
         if declared[name] == "oci-image":
-            made = images.image(value, cache()).as_json()
+            made = server_image.for_resource(value).as_json()
             self._request("attach_resource", app=app, name=name, value=value, image=made)
         else:
             kept = self._store_file(name, value)

@@ -1,4 +1,4 @@
-# Laid out as the official image: no program and no user is called redis.
+# Laid out as the official image: no user is called redis, and Redis' program names are links.
 stands-for: [valkey/valkey:9]
 suite: sid
 packages: [valkey-server, valkey-sentinel, valkey-tools]
@@ -11,5 +11,12 @@ moved:
   /usr/bin/valkey-cli: /usr/local/bin/valkey-cli
   /usr/bin/valkey-sentinel: /usr/local/bin/valkey-sentinel
   /usr/bin/valkey-server: /usr/local/bin/valkey-server
+links:
+  /usr/local/bin/redis-benchmark: valkey-benchmark
+  /usr/local/bin/redis-check-aof: valkey-check-aof
+  /usr/local/bin/redis-check-rdb: valkey-check-rdb
+  /usr/local/bin/redis-cli: valkey-cli
+  /usr/local/bin/redis-sentinel: valkey-sentinel
+  /usr/local/bin/redis-server: valkey-server
 owned:
   /data: [valkey, valkey, "1777"]

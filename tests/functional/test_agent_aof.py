@@ -20,6 +20,7 @@ import redis
 from msgspec.structs import astuple
 
 import constants as c
+from lab import server_image
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.pod_agent import (
@@ -168,7 +169,7 @@ def test_waitaof_confirms_and_no_write_is_postponed(
     node, _ = start_on_image(make_cluster, name)
     client = switch_to_tls(node) if tls else node.client(timeout_s=TIMEOUT_S)
     assert unwritten_bytes_during_slow_fsyncs(node, client) == 0
-    if name != "redis-7.0":
+    if server_image.version(name).number >= (7, 2):
         assert client.waitaof(1, 0, 0) == [1, 0]
 
 

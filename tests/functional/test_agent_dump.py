@@ -16,6 +16,7 @@ import pytest
 
 import constants as c
 from errors import DumpAbortedError
+from lab import server_image
 from tests.functional.helpers.pod_agent import (
     KEYS,
     ClusterFactory,
@@ -50,7 +51,7 @@ def dump_report(node: Node) -> dict[str, Any]:
 
 
 def check_rdb(path: Path) -> str:
-    return subprocess.check_output(["redis-check-rdb", str(path)], text=True)
+    return subprocess.check_output([*server_image.command("redis-check-rdb"), path], text=True)
 
 
 def full_sync_count(real_cluster: RealCluster, host: str) -> int:
@@ -67,7 +68,7 @@ def test_dump_is_taken_from_replica_on_every_unit(real_cluster: RealCluster):
         assert report["host"] in real_cluster.replicas
         assert (report["host"] == each.host) == (each is not node)
         assert report["keys"] == len(real_cluster.keys(node.host)) >= KEYS
-        assert report["server"].startswith("Redis ")
+        assert report["server"] == str(server_image.version())
         assert f"{report['keys']} keys read" in check_rdb(
             each.host_path(c.STORAGE_DIR) / DUMP_FILE
         )

@@ -11,8 +11,8 @@ import pytest
 from redis.exceptions import MasterDownError
 
 import constants as c
-from lab.client import cache
-from lab.images import image
+from lab import server_image
+from tests.functional.helpers.images import selected_and
 from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import (
     KEYS,
@@ -210,12 +210,11 @@ def test_later_full_sync_frees_old_data_in_the_background_and_leaves_no_snapshot
 
 def outdated_replica(make_cluster: ClusterFactory, name: str) -> tuple[Node, Node, str]:
     """Return a primary with ``KEYS`` more keys than its killed replica, and their image's root."""
-    cluster, root = make_cluster(2), str(image(name, cache()).root) if name else ""
+    cluster, root = make_cluster(2), str(server_image.root(name))
     primary, node = cluster.nodes.values()
     cluster.start_sentinels()
     primary.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
     for each in (primary, node):
-        each.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
         each.start_redis(root)
     wait_until_fit_for_handover(node)
     wait_until(lambda: primary.client().set("precious", 1), "the primary accepts writes")
@@ -228,7 +227,7 @@ def outdated_replica(make_cluster: ClusterFactory, name: str) -> tuple[Node, Nod
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("name", ["redis-7.0", "charmed-redis", "redis-8.8", "valkey-9"])
+@pytest.mark.parametrize("name", selected_and(extended=("charmed-redis", "redis-8.8", "valkey-9")))
 def test_sync_that_breaks_off_leaves_the_old_data(make_cluster: ClusterFactory, name: str):
     primary, node, root = outdated_replica(make_cluster, name)
     primary.client().config_set("rdb-key-save-delay", 5000)

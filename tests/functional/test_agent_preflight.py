@@ -14,8 +14,10 @@ import constants as c
 from core.acl_policy import acl
 from core.parsers import redis_conf
 from core.values.server_setup import Setting
+from lab import server_image
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers.images import selected_and
 from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import ACCESS, TIMEOUT_S, Node, wait_until
@@ -75,13 +77,7 @@ def unload_blocker(node: Node, before: Sequence[str], after: Sequence[str]) -> s
     )
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        "redis-7.0",
-        *(pytest.param(n, marks=pytest.mark.extended) for n in ("redis-8.0", "valkey-9")),
-    ],
-)
+@pytest.mark.parametrize("name", selected_and(extended=("redis-8.0", "valkey-9")))
 def test_check_normalises_values_and_detects_settings_that_need_restart(new_node: Node, name: str):
     text = """
         tcp-backlog 128
@@ -98,7 +94,7 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(new_node
     verdict = check(
         new_node, [*parse_settings(text), *removed], image_root=image(name, cache()).root
     )
-    assert verdict.version.startswith(name.removeprefix("redis-").replace("-", " ") + ".")
+    assert verdict.version == str(server_image.version(name)).lower().removeprefix("redis ")
     assert replace(verdict, version="") == preflight.Verdict(
         (
             Setting("tcp-backlog", "128", is_live=False),

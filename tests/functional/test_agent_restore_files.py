@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 import constants as c
+from lab import server_image
 from tests.functional.helpers.pod_agent import KEYS, fill
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node
 from tests.functional.helpers.restore import (
@@ -98,7 +99,7 @@ def test_output_of_redis_cli_rdb_is_restored_despite_its_eof_marker(node: Node):
     fill(node)
     environment = {**os.environ, "REDISCLI_AUTH": CREDENTIALS["default"]}
     printed = subprocess.check_output(
-        ["redis-cli", "-h", node.host, "--rdb", "-"], env=environment
+        [*server_image.command("redis-cli"), "-h", node.host, "--rdb", "-"], env=environment
     )
     assert printed[-40:].isalnum()
     node.client().set("old", 1)

@@ -5,20 +5,14 @@
 
 import pytest
 
+from lab import server_image
 from tests.functional.helpers.data_types import write_each_type
+from tests.functional.helpers.images import FROM_CONDA, FROM_DEBIAN, selected_and
 from tests.functional.helpers.pod_agent import ClusterFactory
 from tests.functional.helpers.real_cluster import TIMEOUT_S, wait_until
 from tests.functional.helpers.restore import BACKUP, start_on_image, start_restore, take_backup
 
-IMAGES = [
-    "redis-7.0",
-    *(
-        pytest.param(name, marks=pytest.mark.extended)
-        for name in ("charmed-redis", "redis-8.0", "valkey-8.1", "valkey-9")
-    ),
-    *(pytest.param(name, marks=pytest.mark.long) for name in ("redis-7.2", "redis-8.8")),
-]
-WITH_EXPIRING_FIELDS = {"redis-8.0", "redis-8.8", "valkey-9"}
+IMAGES = selected_and(extended=("charmed-redis", *FROM_DEBIAN), long=FROM_CONDA)
 
 
 @pytest.mark.parametrize("name", IMAGES)
@@ -28,7 +22,9 @@ def test_each_type_of_data_is_saved_and_restored(make_cluster: ClusterFactory, n
     # redis-py would parse the reply of COMMAND LIST like that of COMMAND.
     client.set_response_callback("COMMAND", lambda reply: reply)
     reads = write_each_type(client)
-    assert any("HEXPIRETIME" in each for each in reads) == (name in WITH_EXPIRING_FIELDS)
+    assert any("HEXPIRETIME" in each for each in reads) == (
+        server_image.version(name).is_at_least(redis=(7, 4), valkey=(9,))
+    )
 
     def data() -> dict[str, object]:
         return {each: client.execute_command(*each.split()) for each in reads}

@@ -14,6 +14,7 @@ from core.acl_policy import acl
 from decisions.security.password_rotation import logins_in_conf
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers.images import selected_and
 from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import seen_as_stopping, start_single
 from tests.functional.helpers.real_cluster import (
@@ -87,7 +88,7 @@ def test_sentinel_keeps_saved_state_but_resets_acl_users(node: Node):
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    "name", ["valkey-8.1", "valkey-9", pytest.param("redis-8.8", marks=pytest.mark.long)]
+    "name", selected_and(extended=("valkey-8.1", "valkey-9"), long=("redis-8.8",))
 )
 def test_file_that_sentinel_has_rewritten_is_understood(node: Node, name: str):
     root = image(name, cache()).root

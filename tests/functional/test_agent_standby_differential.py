@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
+from lab import server_image
 from tests.functional.helpers.pair import Pair, RefusedError, UnequalError
 from tests.functional.helpers.pod_agent import ClusterFactory
 from tests.functional.helpers.source import promote
@@ -21,11 +22,10 @@ from trials.clients.operations import UNSAFE_ON_REDIS_8
 SEED = int(os.environ.get("PAIRS_SEED") or 1)
 FAULTS_PER_PAIR = int(os.environ.get("PAIRS_FAULTS") or 4)
 
-STANDBY_IMAGES = ("redis-7.0", "redis-7.2", "redis-8.0", "redis-8.8", "valkey-8.1", "valkey-9")
 UPGRADES = {
-    "redis-6.2": STANDBY_IMAGES,
-    "redis-7.0": STANDBY_IMAGES,
-    "redis-7.2": STANDBY_IMAGES[1:],
+    "redis-6.2": server_image.SUPPORTED,
+    "redis-7.0": server_image.SUPPORTED,
+    "redis-7.2": server_image.SUPPORTED[1:],
     "redis-8.0": ("redis-8.0", "redis-8.8"),
     "redis-8.8": ("redis-8.8",),
     "valkey-8.1": ("valkey-8.1", "valkey-9"),
@@ -77,13 +77,15 @@ def migrate(pair: Pair, source: str, faults: Sequence[Fault]) -> None:
 
 
 def test_standby_matches_source_after_crash_and_link_loss(make_cluster: ClusterFactory):
-    pair = Pair(make_cluster(1), "redis-7.0", "redis-7.0")
-    with pair.started(SEED):
-        migrate(pair, "redis-7.0", (Pair.crash_source, Pair.kill_link))
+    name = server_image.selected()
+    pair = Pair(make_cluster(1), name, name)
+    is_redis_8 = server_image.version().is_at_least(redis=(8,))
+    with pair.started(SEED, UNSAFE_ON_REDIS_8 if is_redis_8 else ()):
+        migrate(pair, name, (Pair.crash_source, Pair.kill_link))
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("standby", STANDBY_IMAGES, ids="to-{}".format)
+@pytest.mark.parametrize("standby", server_image.SUPPORTED, ids="to-{}".format)
 @pytest.mark.parametrize("source", UPGRADES, ids="from-{}".format)
 def test_standby_matches_or_refuses_source_for_each_image_pair(
     make_cluster: ClusterFactory, source: str, standby: str

@@ -14,6 +14,7 @@ import pytest
 
 from core.parsers import redis_conf
 from core.values.guarantees import UNKNOWN_VERSION, sends_before_aof_write, violated
+from lab import server_image
 from redis_client import ask, flat
 from tests.functional.helpers.images import ALL_IMAGES, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
@@ -48,7 +49,8 @@ def test_every_setting_is_refused_or_reviewed(image: str):
     # Some risky settings are accepted only if they are set to the server's default value.
     guarded = [n for n in defaults.keys() - free if is_accepted(f'{n} "{defaults[n]}"')]
     assert sorted(guarded) == [
-        *["aof-load-corrupt-tail-max-size"] * (image == "redis-8.8"),
+        *["aof-load-corrupt-tail-max-size"]
+        * server_image.version(image).is_at_least(redis=(8, 4)),
         "io-threads",
         "no-appendfsync-on-rewrite",
         "rdbcompression",
@@ -103,8 +105,8 @@ def test_replica_ignore_maxmemory_is_accepted_only_if_replica_keeps_all_keys(val
     memory = ("--maxmemory", "3mb", "--maxmemory-policy", "allkeys-random")
     setting = ("--replica-ignore-maxmemory", value)
     with (
-        running("redis-7.0") as primary,
-        running("redis-7.0", *memory, *setting, host=REPLICA_HOST) as replica,
+        running(server_image.selected()) as primary,
+        running(server_image.selected(), *memory, *setting, host=REPLICA_HOST) as replica,
     ):
         replica.replicate(primary)
         for number in range(50):

@@ -21,6 +21,7 @@ import constants as c
 from backups.store import Store
 from core.parsers.timestamps import format_ms
 from errors import AdapterError
+from lab import server_image
 from lab.client import cache
 from lab.images import image
 from lab.timeouts import scaled
@@ -132,7 +133,7 @@ def test_random_workload_is_restored_after_its_ttls_expire(
     node, image_root = start_on_image(make_cluster, name)
     server, rng = Server(node.host, CREDENTIALS["default"]), random.Random(f"{SEED} {name}")
     # Redis 8 does not replicate the update of a vector.
-    without = ("vector_updates",) if name.startswith("redis-8") else ()
+    without = ("vector_updates",) if server_image.version(name).is_at_least(redis=(8,)) else ()
     moments = {}
     with contextlib.closing(Workload(server, rng.getrandbits(32), without)) as workload:
         for _ in range(300):

@@ -20,6 +20,7 @@ import pytest
 import redis
 
 import constants as c
+from lab import server_image
 from redis_client import ask, connect
 from tests.functional.helpers.images import ACCESS, ALL_IMAGES, HOST, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
@@ -75,7 +76,8 @@ def servers(request: pytest.FixtureRequest) -> Iterator[Servers]:
         replica.replicate(primary)
         primary.client.xgroup_create("stream", "workers", mkstream=True)
         primary.client.xgroup_createconsumer("stream", "workers", "one")
-        yield Servers(primary.client, replica.process.pid, request.param != "redis-7.0")
+        is_new = server_image.version(request.param).number >= (7, 2)
+        yield Servers(primary.client, replica.process.pid, is_new)
 
 
 @pytest.mark.parametrize("pop", PUSHES)

@@ -22,6 +22,7 @@ from dataclasses import asdict, dataclass, field
 from functools import partial
 from pathlib import Path
 
+from lab import server_image
 from lab.client import Model, cache
 from lab.model import HookRecord
 from lab.packing import pack, read_meta
@@ -364,7 +365,6 @@ def measure(
     app: str,
     units: int,
     rounds: int,
-    image: str = "",
     settings: Mapping[str, str] = FIELD_PROFILE,
     related: Partner | None = None,
     delete: bool = False,
@@ -374,7 +374,6 @@ def measure(
     Args:
         charm: already packed, so that installing its packages is not measured.
         rounds: the number of idle update-status hooks per unit.
-        image: the workload image; empty for the charm's default.
         settings: lab settings.
         related: an application to relate for a second idle measurement.
         delete: also measure scaling and pod deletion, if the charm has the ``PASSWORD_ACTIONS``.
@@ -384,7 +383,7 @@ def measure(
         # Disable the periodic update-status.
         model.start({"update_status_s": 86400, **settings})
         meta = read_meta(charm)
-        model.deploy(charm, app=app, units=units, resources=meta.image_resources(image))
+        model.deploy(charm, app=app, units=units)
         start_s = time.monotonic()
         watch = wait_for(model, app, units, limit_s)
         active_s = watch.until_idle_s(start_s)
@@ -562,7 +561,7 @@ def benchmark(options: Namespace, folder: Path) -> Reports:
         print(f"{name}: {units} units ...", file=sys.stderr, flush=True)
         charm, delete = packed[name], options.beside is not None
         app = read_meta(charm).name
-        return measure(charm, app, units, options.rounds, options.image, settings, related, delete)
+        return measure(charm, app, units, options.rounds, settings, related, delete)
 
     results: dict[str, list[Run]] = {name: [] for name in names}
     turns = options.turns if options.beside else 1
@@ -585,7 +584,7 @@ def benchmark(options: Namespace, folder: Path) -> Reports:
 if __name__ == "__main__":
     parser = ArgumentParser(prog="bench", description=__doc__)
     parser.add_argument("--charm", type=Path, nargs="+", default=[ROOT], help="charm directories")
-    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
+    server_image.add_option(parser)
     parser.add_argument("--beside", type=Path, help="a second charm to compare with")
     parser.add_argument("--turns", type=int, default=3, help="runs per charm, with --beside")
     parser.add_argument("--sizes", type=int, nargs="+", help="units (1 3 5 9; 3 with --beside)")

@@ -34,7 +34,7 @@ class LargeCluster(Cluster):
         backup_began_s: the monotonic time of the latest ``back_up``.
     """
 
-    def __init__(self, name: str, keys: int, image: str):
+    def __init__(self, name: str, keys: int):
         memory_mb = SPARE_MIB + MIB_PER_MILLION * keys // 1_000_000
         settings = {
             "profile": "field",
@@ -44,8 +44,8 @@ class LargeCluster(Cluster):
             # A drained pod needs a node that is not drained next.
             "nodes": UNITS + 1,
         }
-        super().__init__(name, settings=settings, image=image)
-        self.keys, self.image = keys, image
+        super().__init__(name, settings=settings)
+        self.keys = keys
         self.limit_s = SETTLE_LIMIT_S + LIMIT_S_PER_MILLION * keys / 1_000_000
         self.backup_began_s = 0.0
         self._backup = ""
@@ -85,7 +85,7 @@ class LargeCluster(Cluster):
         init = json.loads((self.model.dir / "controller.json").read_text())["pid"]
         volumes = Path(f"/proc/{init}/root{sandbox.RUN}/volumes")
         base = min(volumes.glob("*/appendonlydir/*.base.rdb"))
-        with RedisServer(image=self.image) as bare:
+        with RedisServer() as bare:
             bare.kill()
             (bare.folder / "dump.rdb").symlink_to(base)
             bare.start(self.limit_s)

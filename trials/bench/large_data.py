@@ -17,6 +17,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 
+from lab import server_image
 from lab.waiting import WaitTimeout, wait_until_clear
 from trials import object_store, preload
 from trials.bench import costs, runner
@@ -199,7 +200,7 @@ def run_steps(
 def run_size(keys: int, options: Namespace, folder: Path, results: dict[str, Costs]) -> Reports:
     """Measure one size. A failure keeps the logs, and does not stop the other sizes."""
     steps, has_failed = [each for each in STEPS if each in options.steps], False
-    cluster = LargeCluster("large-data", keys, options.image)
+    cluster = LargeCluster("large-data", keys)
     with runner.destroying(cluster):
         yield Report(
             f"\n{keys:,} keys; memory limit {cluster.settings['memory_mb']} MiB, "
@@ -239,5 +240,5 @@ if __name__ == "__main__":
     parser = ArgumentParser(description=__doc__)
     parser.add_argument("--keys", type=int, nargs="+", default=[1_500_000, 15_000_000])
     parser.add_argument("--steps", nargs="+", choices=STEPS, default=list(STEPS))
-    parser.add_argument("--image", default="redis-7.0", help="one of the lab's images")
+    server_image.add_option(parser)
     runner.main(parser, benchmark)

@@ -19,7 +19,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from lab import LabError
+from lab import LabError, server_image
 from trials.chaos.injector import Injector, TrialError
 from trials.chaos.results import Trial
 from trials.chaos.rounds import Allowed, Event, Round, within
@@ -215,12 +215,12 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(3), "big"))
     parser.add_argument("--round", type=int, default=1, help="the round to start at")
     parser.add_argument("--off", action="store_true", help="with failover-quorum=false")
-    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
+    server_image.add_option(parser)
     options = parser.parse_args()
     name = f"confirmed-{options.seed}-{'off' if options.off else 'on'}"
     folder = ROOT / "build" / "confirmed" / f"{time.strftime('%Y%m%d-%H%M%S')}-{name}"
     config = {"failover-quorum": False} if options.off else {}
-    cluster = Cluster(name, config=config, image=options.image)
+    cluster = Cluster(name, config=config)
     print(f"seed {options.seed}", flush=True)
     totals = run(cluster, options.seconds, options.seed, options.round, folder)
     print(

@@ -25,6 +25,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from lab import server_image
 from trials import preload
 from trials.chaos import events, freezes, nemesis, rollouts, volumes
 from trials.chaos.injector import Injector
@@ -520,7 +521,7 @@ def main() -> int:
     parser.add_argument("--seed", type=int, help="seed for --nemesis; random by default")
     parser.add_argument("--round", type=int, help="with --nemesis, run only this round")
     parser.add_argument("--charm", type=Path, default=ROOT, help="the charm's directory")
-    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
+    server_image.add_option(parser)
     parser.add_argument("--model", default="faults", help="the model's name")
     parser.add_argument("--set", nargs="+", default=[], metavar="K=V", help="lab settings")
     parser.add_argument("--config", nargs="+", default=[], metavar="K=V", help="charm config")
@@ -541,16 +542,14 @@ def main() -> int:
     settings = {"profile": "field", **room, **_pairs(options.set)}
     config = _pairs(options.config)
     about: dict[str, Any] = {"settings": settings, "config": config, "tls": options.tls}
-    about |= {"image": options.image, "size_mb": options.size}
+    about |= {"image": server_image.describe(), "size_mb": options.size}
     if options.nemesis is not None:
         about["seed"] = seed
         print(f"seed {seed}")
     stamp = time.strftime("%Y%m%d-%H%M%S")
     folder = options.folder or ROOT / "build" / "faults" / stamp
     results = Results(folder, about, options.keep, options.one_name, options.size)
-    cluster = Cluster(
-        options.model, options.charm.resolve(), settings, config, options.tls, options.image
-    )
+    cluster = Cluster(options.model, options.charm.resolve(), settings, config, options.tls)
     stopped = False
     try:
         if options.nemesis is not None:

@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from pathlib import Path
 
+from lab import server_image
 from lab.waiting import wait_until_clear
 from trials import object_store, pitr
 from trials.chaos import archive_lag, nemesis
@@ -261,13 +262,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="pitr-restores", description=__doc__)
     parser.add_argument("--seconds", type=float, default=600, help="duration of the faults")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 24))
-    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
+    server_image.add_option(parser)
     parser.add_argument("--model", default="points", help="the model's name")
     options = parser.parse_args()
     print(f"seed {options.seed}")
     folder = ROOT / "build" / "points-in-time" / time.strftime("%Y%m%d-%H%M%S")
     folder.mkdir(parents=True)
-    cluster = Cluster(options.model, settings={"profile": "field"}, image=options.image)
+    cluster = Cluster(options.model, settings={"profile": "field"})
     try:
         cluster.form(nemesis.INITIAL_UNITS)
         with object_store.related(cluster.model, APP, folder):

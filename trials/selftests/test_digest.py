@@ -15,6 +15,7 @@ from dataclasses import replace
 import pytest
 import redis
 
+from lab import server_image
 from lab.waiting import wait_until
 from trials.clients import digest, operations
 from trials.clients.raw import Connection, Server
@@ -174,7 +175,7 @@ def test_expired_keys_are_ignored_unless_persisted(start: Start):
 
 
 def test_expiry_times_may_differ_only_within_tolerance(start: Start):
-    server = start("redis-7.0")
+    server = start(server_image.selected())
     run(server, f"SET near a PXAT {LATER_MS}; COPY near far; COPY near kept")
     before = digest.take(server)
     run(server, f"PEXPIREAT near {LATER_MS + 50}; PEXPIREAT far {LATER_MS + 51}; PERSIST kept")
@@ -230,7 +231,7 @@ def test_seed_determines_commands(monkeypatch: pytest.MonkeyPatch):
 
 
 def test_workload_raises_on_unexpected_error(start: Start):
-    server = start("redis-7.0")
+    server = start(server_image.selected())
     with contextlib.closing(Workload(server, seed=1)) as workload:
         run(server, "RPUSH counter:1 a; RPUSH counter:2 a; RPUSH counter:3 a")
         with pytest.raises(WorkloadError, match="WRONGTYPE"):
@@ -239,7 +240,7 @@ def test_workload_raises_on_unexpected_error(start: Start):
 
 
 def test_workload_process_records_writes_refused_by_fenced_server(start: Start, tmp_path):
-    server = start("redis-7.0")
+    server = start(server_image.selected())
     process = WorkloadProcess(subprocess.Popen, server, seed=1, log=tmp_path / "log")
     try:
         wait_until(lambda: process.outcomes[Outcome.DONE] > 20, "accepted writes", LIMIT_S)

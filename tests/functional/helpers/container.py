@@ -21,9 +21,10 @@ from unittest.mock import MagicMock
 import ops
 from ops import pebble
 
+from lab import server_image
 from lab.programs import tools_dir
 from lab.waiting import wait_until
-from tests.functional.helpers import agent_binary
+from tests.functional.helpers import agent_binary, chroot
 from trials import processes
 
 ROOT_ID, USER_ID, OTHER_ID = 0, 1234, 1235
@@ -39,6 +40,7 @@ for entry in lib lib32 lib64; do
     [ ! -e "/$entry" ] || {{ mkdir -p "$root/$entry"; mount --rbind "/$entry" "$root/$entry"; }}
 done
 mount --rbind /usr/lib "$root/usr/lib"
+mount --rbind "$IMAGE_ROOT" "$root/image"
 mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
 for folder in {shlex.join(agent_binary.OUTPUT_FOLDERS)}; do
@@ -83,6 +85,15 @@ class Container:
         return self.root / inside.lstrip("/")
 
 
+def _install(program: str, target: Path) -> None:
+    if program.startswith("redis-"):
+        chroot.write_launcher(target, program, server_image.selected(), "/image")
+    else:
+        found = shutil.which(program, path=f"{os.environ['PATH']}:/usr/sbin:/sbin")
+        assert found, program
+        shutil.copy2(found, target)
+
+
 @contextlib.contextmanager
 def container(
     programs: Iterable[str] = DEBIAN,
@@ -94,9 +105,9 @@ def container(
     """Start a container.
 
     Args:
-        programs: host programs to copy into /usr/bin.
+        programs: installed in /usr/bin; Redis' from the selected image, others from the host.
         user: the name of the image's Redis user and group.
-        links: more host programs to copy, keyed by their path in the image.
+        links: more programs, keyed by their path in the image.
         layer: the Pebble layer that the image ships.
         may_chown: False drops CAP_CHOWN, to imitate a volume with root_squash.
     """
@@ -104,7 +115,7 @@ def container(
         root = Path(directory)
         root.chmod(0o755)
         for name in ("usr/bin", "usr/local/bin", "usr/lib", "proc", "dev", "etc", "charm", "tmp",
-                     "var/lib/redis", "var/lib/pebble/default/layers"):  # fmt: skip
+                     "image", "var/lib/redis", "var/lib/pebble/default/layers"):  # fmt: skip
             (root / name).mkdir(parents=True)
         (root / "bin").symlink_to("usr/bin")
         for path, name in {
@@ -112,9 +123,7 @@ def container(
             **{f"usr/bin/{name.rpartition('/')[2]}": name for name in programs},
             **(links or {}),
         }.items():
-            found = shutil.which(name, path=f"{os.environ['PATH']}:/usr/sbin:/sbin")
-            assert found, name
-            shutil.copy2(found, root / path.lstrip("/"))
+            _install(name, root / path.lstrip("/"))
         shutil.copy2(tools_dir() / "pebble", root / "charm/pebble")
         users = {"root": ROOT_ID, user: USER_ID, "other": OTHER_ID}
         for file, line in (
@@ -135,7 +144,8 @@ def container(
              "/bin/env", "PEBBLE=/var/lib/pebble/default", "PEBBLE_SOCKET=/charm/socket",
              "/charm/pebble", "run", "--create-dirs", "--hold", "--verbose"],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-            env={**os.environ, "DROP_CAPS": "" if may_chown else "setpriv --bounding-set=-chown"},
+            env={**os.environ, "IMAGE_ROOT": str(server_image.root()),
+                 "DROP_CAPS": "" if may_chown else "setpriv --bounding-set=-chown"},
         )  # fmt: skip
         made = Container(root, process, user)
 

@@ -3,26 +3,39 @@
 
 """The lab images that tests run, and how the charm's adapters reach their servers."""
 
+from collections.abc import Iterable
+from typing import Any
+
 import pytest
 
 import constants as c
 from core.values.access import Access
+from lab import images, server_image
 from tests.functional.helpers.addresses import BLOCK
 from trials.redis_server import RedisServer
 
 HOST, REPLICA_HOST = f"{BLOCK}.61", f"{BLOCK}.62"
 ACCESS = Access("redis-k8s", "pw")
-IMAGES = (
-    "redis-7.0",
-    # The lab builds these images on first use, which is too slow for `make test`.
-    pytest.param("redis-8.0", marks=pytest.mark.extended),
-    pytest.param("valkey-8.1", marks=pytest.mark.extended),
-    pytest.param("valkey-9", marks=pytest.mark.extended),
-)
-ALL_IMAGES = (
-    *IMAGES,
-    *(pytest.param(name, marks=pytest.mark.long) for name in ("redis-7.2", "redis-8.8")),
-)
+
+
+def selected_and(*, extended: Iterable[str] = (), long: Iterable[str] = ()) -> list[Any]:
+    """Return the selected image as a test parameter, and other recipes with the mark of a level.
+
+    The lab builds an image on first use, which is too slow for ``make test``.
+    """
+    selected = server_image.selected()
+    marks = dict.fromkeys(extended, pytest.mark.extended) | dict.fromkeys(long, pytest.mark.long)
+    marks.pop(selected, None)
+    first = pytest.param(selected, id=selected if selected in images.names() else "selected")
+    return [first, *(pytest.param(name, marks=mark) for name, mark in marks.items())]
+
+
+FROM_DEBIAN = tuple(name for name in server_image.SUPPORTED if not images.recipe(name).conda)
+FROM_CONDA = tuple(name for name in server_image.SUPPORTED if name not in FROM_DEBIAN)
+IMAGES = selected_and(extended=FROM_DEBIAN)
+"""The selected server, and the supported ones that need no micromamba."""
+ALL_IMAGES = selected_and(extended=FROM_DEBIAN, long=FROM_CONDA)
+"""The selected server, and all supported ones."""
 
 
 def running(image: str, *options: str, users: str = "", host: str = HOST) -> RedisServer:

@@ -274,7 +274,7 @@ class Node:
         Args:
             log: the name of the log that receives its output.
             through: a wrapper command on the host; if given, both run in a new network namespace.
-            image_root: the root of an image whose programs replace the host's.
+            image_root: the root of an image with the programs; by default the selected one.
         """
         namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
         network = ["--net", *through] if through else []

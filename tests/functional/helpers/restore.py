@@ -8,8 +8,7 @@ import re
 import subprocess
 
 import constants as c
-from lab.client import cache
-from lab.images import image
+from lab import server_image
 from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, start_single
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from workload.backup_agent import RestoreOrder
@@ -22,9 +21,7 @@ OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJ
 
 def start_on_image(make_cluster: ClusterFactory, name: str) -> tuple[Node, str]:
     """Start a single node with the server of a lab image; return it and the image's root."""
-    cluster, image_root = make_cluster(1), str(image(name, cache()).root)
-    (node,) = cluster.nodes.values()
-    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
+    cluster, image_root = make_cluster(1), str(server_image.root(name))
     return start_single(cluster, image_root), image_root
 
 
