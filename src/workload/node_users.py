@@ -16,7 +16,7 @@ from core.acl_policy.acl import FITTED, AclRule, digest, passwords_in, unmarked
 from core.acl_policy.commands import Module, Server
 from core.values.access import Access
 from core.values.nodes import Logins
-from redis_client import ask, connect, flat
+from redis_client import ask, connect, flat, pipelined
 
 
 def read(host: str, kind: str, access: Access) -> Logins:
@@ -100,8 +100,16 @@ def _revokes_all(rule: AclRule, before: frozenset[str] | None) -> bool:
 
 
 def remove_users(host: str, kind: str, users: Iterable[str], access: Access) -> None:
+    """Close the connections of ACL users, and delete the users."""
     with connect(host, NODE_PORTS[kind], access) as client:
-        ask(client, "ACL DELUSER", *users)
+        for user in users:
+            # After ACL DELUSER alone, Redis 7.2 and Valkey can still run a blocked or paused
+            # command, as `default`. CLIENT KILL discards it, and fails if the user is gone.
+            # Send both in one packet, so that no client logs in between them. A full Redis would
+            # refuse MULTI.
+            _, deleted = pipelined(client, ("CLIENT KILL", "USER", user), ("ACL DELUSER", user))
+            if isinstance(deleted, redis.RedisError):
+                raise deleted
         _save(client, kind)
 
 
