@@ -30,7 +30,6 @@ type Redis struct {
 	Compresses      bool // rdbcompression
 	LoadsFromSocket bool // repl-diskless-load
 	LogsNotices     bool // loglevel includes changes of role and replication
-	IsVersion8      bool // its agent expects an eligible replica with two units too
 	HasDiskError    bool // Redis answers writes and PING with MISCONF
 
 	WrittenAt        time.Time // config.WrittenAtSetting; zero if it is not set

@@ -189,17 +189,13 @@ func TestScaleDownKeepsTheGuardUntilDepartingUnitsAnswerOrAreGone(t *testing.T) 
 	}
 }
 
-func TestReplicaOfTwoUnitsIsEligibleOnlyBesideVersion8(t *testing.T) {
+func TestReplicaOfTwoUnitsWithdrawsAndStaysIneligible(t *testing.T) {
 	u := healthyUnit(t, b)
 	u.Cluster.Peers, u.Cluster.MinReplicas, u.Redis.Guard = []string{a, b}, 0, 0
-	u.others.Redis[0].Guard, u.others.Redis[0].IsVersion8 = 0, true
-	u.expect()
-	u.others.Redis[0].IsVersion8 = false
+	u.others.Redis[0].Guard = 0
 	u.expect(SetPriority)
 	u.Redis.Priority = config.NotEligible
 	u.expect()
-	u.others.Redis[0].IsVersion8 = true
-	u.expect(SetPriority)
 }
 
 func TestPrimaryStepsDownOnceItsOwnSentinelHasReplacedIt(t *testing.T) {

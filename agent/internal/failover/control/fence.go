@@ -233,8 +233,8 @@ func (t *tick) prepareReplicas(peers *topology.Survey) (areReady bool) {
 	}
 	for _, host := range uncounted {
 		// This replica may lack the new writes. After a restart of the primary it also has a higher replication offset than the
-		// replicas that have synced, so Sentinel would prefer it. One of version 8 that is in sync would be eligible again at once.
-		if other := peers.RedisAt(host); other.IsReplica() && other.IsEligible() && !(other.IsVersion8 && slices.Contains(online, host)) {
+		// replicas that have synced, so Sentinel would prefer it.
+		if other := peers.RedisAt(host); other.IsReplica() && other.IsEligible() {
 			t.do(Action{Kind: WithdrawReplica, Host: host})
 			areReady = false
 		}

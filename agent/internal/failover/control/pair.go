@@ -14,7 +14,7 @@ import (
 // mayBeEligibleUnguarded reports whether a replica may be eligible although no write guard will count it.
 func (t *tick) mayBeEligibleUnguarded(primary *topology.Redis) bool {
 	lacksVolume := primary.IsFenced() && (primary.LacksVolume || primary.HasDiskError)
-	return lacksVolume || t.Memory.StandbyEpoch.IsReadOnly() || primary.IsVersion8
+	return lacksVolume || t.Memory.StandbyEpoch.IsReadOnly()
 }
 
 // lacksUncountedWrites reports whether the replica is behind a primary that has accepted writes without it, and is now fenced.

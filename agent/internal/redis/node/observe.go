@@ -17,7 +17,7 @@ var redisQueries = []Command{
 	{
 		"CONFIG", "GET", config.GuardSetting, config.MaxLagSetting, config.PrioritySetting, config.PingSetting,
 		config.StandbyEpochSetting, config.StaleDataSetting, config.CompressionSetting, "loglevel", "save", "stop-writes-on-bgsave-error",
-		config.SocketLoadSetting, config.WrittenAtSetting, config.LacksVolumeSetting, config.ReplTimeoutSetting,
+		config.SocketLoadSetting, config.WrittenAtSetting, config.LacksVolumeSetting,
 		config.ShortOfRoomSetting, config.RoutineRewriteSetting,
 	},
 	{"PUBSUB", "NUMSUB", config.StoppingChannel, config.HandoverChannel, config.FenceChannel, suspensionChannel},
@@ -56,7 +56,6 @@ func (r Redis) Observe(ctx context.Context) (topology.Redis, error) {
 		Compresses:      settings[config.CompressionSetting] == "yes",
 		LoadsFromSocket: settings[config.SocketLoadSetting] == "on-empty-db",
 		LogsNotices:     settings["loglevel"] != "warning" && settings["loglevel"] != "nothing",
-		IsVersion8:      settings[config.ReplTimeoutSetting] == "10", // Later versions set 20 or more.
 		IsStopping:      hasSubscriber(replies[2], config.StoppingChannel),
 	}
 	found.Priority = number(config.PrioritySetting) // INFO omits it on a master.
