@@ -92,7 +92,7 @@ parts:
     override-build: |
       craftctl default
       cd "$CRAFT_PART_SRC"
-      charm_version=9
+      charm_version=10
       # A hash of the source follows the number, because units compare this file to detect a refresh.
       find agent src templates dispatch requirements.txt -type f ! -name "*.pyc" | LC_ALL=C sort | xargs sha256sum |
         sha256sum | cut -c 1-12 | sed "s/^/$charm_version+/" >"$CRAFT_PART_INSTALL/version"
