@@ -139,6 +139,17 @@ functional: $(setup_done) ## The adapters and the pod agent, long tests included
 lab: $(setup_done) ## The whole charm in the lab, long tests included
 	$(PYTEST) $(LAB)
 
+stories: $(setup_done) ## Full memory, full volumes, handovers and TLS (ARGS)
+	LAB_COMPILED=1 $(PYTEST) -m story -n auto $(BY_FILE) $(FUNCTIONAL) tests/lab $(ARGS)
+
+# The newest Redis and Valkey in Debian or conda-forge.
+NEWEST := redis-8.8 valkey-9
+newest: $(setup_done) ## The stories on the newest Redis and Valkey; needs micromamba (ARGS)
+	for image in $(NEWEST); do $(MAKE) --no-print-directory BIN=$(BIN) stories IMAGE=$$image; done
+
+memory-and-volumes: $(setup_done) ## The tests of memory and volumes, long tests included (ARGS)
+	LAB_COMPILED=1 $(PYTEST) -k "memory or volume or sizing" -n 2 $(BY_FILE) $(FUNCTIONAL) tests/lab $(ARGS)
+
 PART := all
 LONG_all := $(ALL)
 LONG_core := $(wildcard tests/lab/test_*.py)

@@ -16,7 +16,7 @@ def pytest_configure() -> None:
     """End the run at once if ``IMAGE`` is unusable. A download counts against no time limit."""
     if os.environ.get(server_image.VARIABLE):
         try:
-            server_image.command()
+            server_image.pin()
         except images.ImageError as e:
             raise pytest.UsageError(str(e)) from e
 

@@ -161,8 +161,9 @@ def image(reference: str, cache: Path) -> Image:
     limited = os.geteuid() != 0 or not sandbox.in_host_user_namespace()
     if reference.startswith(oci.TRANSPORTS):
         try:
-            key = [oci.digest(reference), Path(oci.__file__).read_text(encoding="utf-8"), limited]
-            return _cached("oci", key, lambda scratch: _fetch(reference, scratch, limited), cache)
+            source = oci.pinned(reference)
+            key = [oci.digest(source), Path(oci.__file__).read_text(encoding="utf-8"), limited]
+            return _cached("oci", key, lambda scratch: _fetch(source, scratch, limited), cache)
         except (oci.FetchError, MissingProgram) as e:
             raise ImageError(f"image {reference} could not be fetched: {e}") from e
     wanted = recipe(standing_for(reference) or reference)

@@ -1,9 +1,9 @@
 """Fetches real OCI images with skopeo, and unpacks them with umoci."""
 
-import functools
 import hashlib
 import json
 import os
+import re
 import subprocess
 import tarfile
 from pathlib import Path
@@ -21,17 +21,17 @@ class FetchError(RuntimeError):
 
 
 def digest(source: str) -> str:
-    """Return the SHA-256 of an image's manifest. A registry is asked once by each process."""
-    if not source.startswith(REGISTRY):
-        return _manifest_digest(source)
-    return source.partition("@sha256:")[2] or _digest_of_tag(source)
+    """Return the SHA-256 of an image's manifest, without asking if ``source`` names it."""
+    named = source.partition("@sha256:")[2] if source.startswith(REGISTRY) else ""
+    return named or hashlib.sha256(_run("skopeo", "inspect", "--raw", source)).hexdigest()
 
 
-def _manifest_digest(source: str) -> str:
-    return hashlib.sha256(_run("skopeo", "inspect", "--raw", source)).hexdigest()
-
-
-_digest_of_tag = functools.cache(_manifest_digest)
+def pinned(source: str) -> str:
+    """Return a source that means the same after its tag has moved, or in another directory."""
+    if source.startswith(REGISTRY):
+        return f"{source.partition('@')[0]}@sha256:{digest(source)}"
+    transport, _, path = source.partition(":")
+    return f"{transport}:{Path.cwd() / path}"
 
 
 def unpack(source: str, scratch: Path) -> tuple[dict[str, str], list[tarfile.TarInfo]]:
@@ -41,9 +41,8 @@ def unpack(source: str, scratch: Path) -> tuple[dict[str, str], list[tarfile.Tar
         The image's environment, and the files and directories that it does not give to root.
     """
     if source.startswith(REGISTRY):
-        # The tag may have moved since its digest was read.
-        folder, _, last = source.partition("@")[0].rpartition("/")
-        source = f"{folder}/{last.partition(':')[0]}@sha256:{digest(source)}"
+        # skopeo refuses a tag beside a digest.
+        source = re.sub(r":[\w.-]+@", "@", source)
     layout, root = scratch / "layout", scratch / "root"
     # Signatures cannot be stored in the layout, and umoci may not read zstd.
     options = ["--quiet", "--remove-signatures", "--dest-compress-format=gzip"]

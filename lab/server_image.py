@@ -12,11 +12,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from lab import images, oci
-from lab.client.paths import cache
+from lab.client.paths import ROOT, cache
+from lab.packing import read_meta
+from lab.programs import MissingProgram
 
 VARIABLE = "IMAGE"
 STAND_IN = "redis-7.0"
 """The recipe that stands for the charm's default image if ``IMAGE`` is not set."""
+DEFAULT_REFERENCE = "upstream-source"
+"""The value of ``IMAGE`` for the real image that this field of metadata.yaml names."""
 SUPPORTED = ("redis-7.0", "redis-7.2", "redis-8.0", "redis-8.8", "valkey-8.1", "valkey-9")
 """The recipes of the servers on which the charm runs."""
 
@@ -37,11 +41,18 @@ class Version:
         return bool(first) and self.number >= first
 
 
+def default_reference() -> str:
+    """Return the charm's default image."""
+    return read_meta(ROOT).resources["redis-image"]["upstream-source"]
+
+
 def selected() -> str:
     """Return ``IMAGE`` in the form of ``images.image``. A reference means the real image."""
     given = os.environ.get(VARIABLE) or STAND_IN
     if given in images.names() or given.startswith(oci.TRANSPORTS):
         return given
+    if given == DEFAULT_REFERENCE:
+        return oci.REGISTRY + default_reference()
     if os.path.isdir(given):
         return os.path.abspath(given)
     if ":" in given:
@@ -50,6 +61,16 @@ def selected() -> str:
         f"{VARIABLE}={given} is neither a directory, nor a reference with a tag or a digest,"
         f" nor one of {', '.join(images.names())}"
     )
+
+
+def pin() -> None:
+    """Fetch the selected image, and have ``IMAGE`` name it so that children need no registry."""
+    image = selected()
+    try:
+        os.environ[VARIABLE] = oci.pinned(image) if image.startswith(oci.TRANSPORTS) else image
+    except (oci.FetchError, MissingProgram) as e:
+        raise images.ImageError(f"image {image} could not be fetched: {e}") from e
+    command()
 
 
 def add_option(parser: argparse.ArgumentParser) -> None:

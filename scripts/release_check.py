@@ -44,7 +44,7 @@ TEST_FILES = "*/test_*.py"
 NOT_PRODUCT = (".github", "docs", "*.md", "tests/durations.json", RECORD, TEST_FILES)
 SIMULATION = "agent/internal/simulation"
 """Only tests, so it belongs to the tree of its own part alone."""
-NOT_INHERITED = ("MAKEFLAGS", "PYTEST_ADDOPTS", "ARGS", "GROUP", "IMAGE", "OFF")
+NOT_INHERITED = ("MAKEFLAGS", "PYTEST_ADDOPTS", "ARGS", "GROUP", "OFF")
 """Variables with which a part would test less, or something else."""
 
 
@@ -88,8 +88,8 @@ def _test_digests(root: Path) -> dict[str, str]:
 
 
 def tree_digest(root: Path, part: str = "") -> str:
-    """Hash the files that git does not ignore, as they are on disk, except ``NOT_PRODUCT``."""
-    digest = hashlib.sha256()
+    """Hash ``$IMAGE``, and the files that git does not ignore, except ``NOT_PRODUCT``."""
+    digest = hashlib.sha256(os.environb.get(b"IMAGE", b""))
     excluded = NOT_PRODUCT if part == "simulation" else (*NOT_PRODUCT, SIMULATION)
     for name in _list_files(root, *(f":(exclude){pattern}" for pattern in excluded)):
         path = root / name

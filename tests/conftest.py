@@ -17,7 +17,7 @@ import pytest
 
 from lab.timeouts import scaled
 from tests.durations import Recorder, expected_s
-from tests.groups import GROUPS, GroupPlugin
+from tests.groups import GROUPS, GroupPlugin, is_story
 from tests.slices import SlicePlugin
 from tests.timing import Barrier, needs_real_timing
 
@@ -82,6 +82,8 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_itemcollected(item: pytest.Item) -> None:
     if _file(item).startswith(UNIT) and "deploy" in _fixtures(item):
         item.add_marker(pytest.mark.hooks)
+    if is_story(_file(item), is_long=item.get_closest_marker("long") is not None):
+        item.add_marker(pytest.mark.story)
 
 
 @pytest.hookimpl(wrapper=True)

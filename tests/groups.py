@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The groups of ``make long GROUP=NAME``: the test files that concern one subject."""
+"""The test files of one subject: the groups of ``make long GROUP=NAME``, and the stories."""
 
 import re
 from collections.abc import Collection
@@ -23,6 +23,13 @@ _PATHS = {
 }
 """A file belongs to the first group whose pattern is found in its path."""
 GROUPS = tuple(_PATHS)
+_STORIES = r"^tests/(functional|lab)/.*(memory|volume|handover|tls|test_operations)"
+_LONG_STORIES = r"full_memory|full_volumes"
+
+
+def is_story(file: str, is_long: bool) -> bool:
+    """Return whether ``make stories`` runs a test: full memory and volumes, handovers and TLS."""
+    return bool(re.search(_LONG_STORIES if is_long else _STORIES, file))
 
 
 def group_of(file: str) -> str:

@@ -57,7 +57,7 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
       - uses: actions/setup-python@v6
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }} PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
 
   pack:
     needs: test

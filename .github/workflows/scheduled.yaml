@@ -42,7 +42,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
       - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }} PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
 
   faults:
     name: Random faults
@@ -53,7 +53,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }} PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
 
   mixed:
     name: Operator commands under faults
@@ -68,7 +68,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
       - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }} PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
 
   pitr:
     name: Random faults with continuous backup
@@ -79,7 +79,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make chaos-pitr PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make chaos-pitr IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
 
   quorum:
     name: Random faults with WAIT
@@ -94,4 +94,4 @@ jobs:
         with:
           persist-credentials: false
       - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-quorum SEED=${{ github.run_number }} OFF=${{ matrix.without }} PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-quorum SEED=${{ github.run_number }} OFF=${{ matrix.without }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python

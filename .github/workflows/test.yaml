@@ -27,7 +27,7 @@ jobs:
   lab:
     name: Functional and lab tests
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     env:
       # The lab builds its images from Debian's packages; see lab/README.md.
       LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
@@ -37,9 +37,13 @@ jobs:
           persist-credentials: false
           # The number of commits chooses the slice.
           fetch-depth: 0
+      # Some of the images come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - uses: actions/setup-python@v6
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test extended long-slice PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test extended newest long-slice IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
 
   integration:
     name: Integration tests on MicroK8s

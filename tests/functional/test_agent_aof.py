@@ -23,6 +23,7 @@ import constants as c
 from lab import server_image
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers.images import selected_and
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     delay_next_load,
@@ -155,13 +156,10 @@ def test_writes_acknowledged_while_disk_is_busy_survive_crash(node: Node):
 @pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
 @pytest.mark.parametrize(
     "name",
-    [
-        "redis-8.0",
-        *(
-            pytest.param(name, marks=pytest.mark.long)
-            for name in ("redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9")
-        ),
-    ],
+    selected_and(
+        extended=("redis-8.0",),
+        long=("redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9"),
+    ),
 )
 def test_waitaof_confirms_and_no_write_is_postponed(
     make_cluster: ClusterFactory, name: str, tls: bool

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl
+from core.acl_policy.commands import BUILT_IN
 from core.parsers import redis_conf
 from core.values.server_setup import Setting
 from lab import server_image
@@ -183,7 +184,8 @@ def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
     listed = preflight.server(run_agent(node, "list-commands", question))
     running = node_users.known_commands(node.host, ACCESS)
     assert (listed.known, {*listed.modules}) == (running.known, {*running.modules})
-    assert {each.name: "ft.search" in each.commands for each in listed.modules} == {
+    loaded = (each for each in listed.modules if each.name not in BUILT_IN)
+    assert {each.name: "ft.search" in each.commands for each in loaded} == {
         "ft": True,
         "auxiliary": False,
     }

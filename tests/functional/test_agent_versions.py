@@ -22,11 +22,13 @@ from tests.functional.helpers.pod_agent import (
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
 
-BASE = base64.b64decode(
+_FROM_REDIS_8 = base64.b64decode(
     "UkVESVMwMDEy+glyZWRpcy12ZXIFOC4wLjL6CnJlZGlzLWJpdHPAQPoFY3RpbWXCiJAka/oIdXNlZC1tZW3COEAL"
     "APoIYW9mLWJhc2XAAf4A+wEAAAhwcmVjaW91cwFi/6ERrhn5gH4l"
 )
 """An RDB file written by Redis 8.0.2, with the single key "precious"."""
+BASE = _FROM_REDIS_8.replace(b"REDIS0012", b"REDIS0079")
+"""The same in a format that no server reads."""
 AOF_FILES = {
     "appendonly.aof.2.base.rdb": BASE,
     "appendonly.aof.2.incr.aof": b"",
@@ -62,7 +64,7 @@ def test_unreadable_data_is_refused_and_left_unchanged(new_node: Node, files: di
     written = replace_data(new_node, files)
     new_node.start_redis()
     wait_until(
-        lambda: version_report(new_node) == "volume REDIS0012 Redis 8.0.2", "the data is refused"
+        lambda: version_report(new_node) == "volume REDIS0079 Redis 8.0.2", "the data is refused"
     )
     wait_until(lambda: NOTICE in new_node.notices, "the charm is notified")
     assert not is_reachable(new_node)
@@ -95,18 +97,18 @@ def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: 
     node.clear_logs()
     is_newer = True
 
-    def imitate_redis_8(command: Command, answer: bytes) -> bytes:
-        # Replace two replies with those of Redis 8.0.
+    def imitate_newer_redis(command: Command, answer: bytes) -> bytes:
+        # Replace two replies with those of a Redis whose format no server reads.
         if is_newer and command.words == "FUNCTION DUMP":
-            return b"$10\r\n\x0c\0\x96\xedh\x80\xf5U<\x93\r\n"
+            return b"$10\r\n\x4f\0\x96\xedh\x80\xf5U<\x93\r\n"
         if is_newer and command.words == "INFO default":
             return b"$19\r\nredis_version:8.0.2\r\n"
         return answer
 
-    with proxy_for(node, real_cluster.hosts, edit=imitate_redis_8):
+    with proxy_for(node, real_cluster.hosts, edit=imitate_newer_redis):
         node.start_redis()
         wait_until(
-            lambda: version_report(node) == f"{real_cluster.primary} REDIS0012 Redis 8.0.2",
+            lambda: version_report(node) == f"{real_cluster.primary} REDIS0079 Redis 8.0.2",
             "the primary is refused",
         )
         assert not is_reachable(node)

@@ -4,7 +4,6 @@
 """Version detection and ACLs on the server of each supported image."""
 
 from collections.abc import Iterable, Iterator
-from pathlib import Path
 
 import pytest
 import redis
@@ -12,8 +11,7 @@ import redis
 import constants as c
 from core.acl_policy import acl
 from core.state import ClusterState
-from lab.client import cache
-from lab.images import image
+from lab import server_image
 from redis_client import ask
 from tests.functional.helpers.client_commands import (
     REDIS_ALLOWED,
@@ -21,7 +19,14 @@ from tests.functional.helpers.client_commands import (
     SENTINEL_ALLOWED,
     SENTINEL_DENIED,
 )
-from tests.functional.helpers.images import ACCESS, HOST, running
+from tests.functional.helpers.images import (
+    ACCESS,
+    FROM_CONDA,
+    FROM_DEBIAN,
+    HOST,
+    running,
+    selected_and,
+)
 from tests.functional.helpers.real_cluster import CREDENTIALS, IMAGE
 from trials.redis_server import RedisServer
 from workload import pod_files
@@ -29,21 +34,10 @@ from workload.redis_node import RedisNode
 
 pytestmark = pytest.mark.extended
 
-VERSIONS = {
-    "charmed-redis": "7.0.",
-    "redis-8.0": "8.0.",
-    "redis-8.8": "8.8.",
-    "valkey-8.1": "valkey 8.1.",
-    "valkey-9": "valkey 9.",
-}
+RECIPES = ("charmed-redis", *FROM_DEBIAN)
 
 
-@pytest.fixture(
-    scope="module",
-    params=[
-        pytest.param(name, marks=[pytest.mark.long] * (name == "redis-8.8")) for name in VERSIONS
-    ],
-)
+@pytest.fixture(scope="module", params=selected_and(extended=RECIPES, long=FROM_CONDA))
 def name(request: pytest.FixtureRequest) -> str:
     return request.param
 
@@ -60,11 +54,13 @@ def denied(client: redis.Redis, user: str, commands: Iterable[str]) -> set[str]:
 
 
 def test_view_reports_server_version(name: str, client: redis.Redis):
-    assert RedisNode(HOST, ACCESS).view().version.startswith(VERSIONS[name])
+    expected = str(server_image.version(name)).lower().removeprefix("redis ")
+    assert RedisNode(HOST, ACCESS).view().version == expected
 
 
-def test_lab_image_lacks_ca_bundle_as_official_images_do(name: str):
-    root = Path(image(name, cache()).root)
+@pytest.mark.parametrize("recipe", RECIPES)
+def test_lab_image_lacks_ca_bundle_as_official_images_do(recipe: str):
+    root = server_image.root(recipe)
     assert [*root.glob("etc/ssl/**/*.pem"), *root.glob("etc/ssl/certs/*")] == []
 
 

@@ -27,6 +27,7 @@ from lab.images import image
 from lab.timeouts import scaled
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.fake_store import FakeStore
+from tests.functional.helpers.images import selected_and
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, wait_until
 from tests.functional.helpers.recording import Recording
@@ -41,10 +42,7 @@ from workload.backup_agent import Replay
 
 SEED = os.environ.get("PAIRS_SEED") or "1"
 LATER_MS = 4102444800_000
-OTHER_IMAGES = [
-    pytest.param(name, marks=pytest.mark.long)
-    for name in ("charmed-redis", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9")
-]
+OTHER_IMAGES = ("charmed-redis", "redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9")
 
 
 @pytest.fixture
@@ -82,9 +80,7 @@ def restore_error(recording: Recording, moment: str = "latest", **more) -> str:
     return str(failed.value)
 
 
-@pytest.mark.parametrize(
-    "name", ["redis-7.0", pytest.param("redis-8.0", marks=pytest.mark.long), *OTHER_IMAGES]
-)
+@pytest.mark.parametrize("name", selected_and(long=("redis-8.0", *OTHER_IMAGES)))
 def test_restore_reproduces_dataset_at_target_time(
     make_cluster: ClusterFactory, store: Store, name: str
 ):
@@ -126,7 +122,7 @@ def test_restore_reproduces_dataset_at_target_time(
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("name", ["redis-7.0", "redis-8.0", *OTHER_IMAGES])
+@pytest.mark.parametrize("name", selected_and(extended=("redis-8.0",), long=OTHER_IMAGES))
 def test_random_workload_is_restored_after_its_ttls_expire(
     make_cluster: ClusterFactory, store: Store, name: str
 ):

@@ -22,6 +22,7 @@ from tests.lab.helpers.backups import (
     backup_ids,
     create_backup,
     log_lines,
+    newer_server,
     order_keys,
     run_action,
     wait_for_restore_point,
@@ -265,7 +266,7 @@ def test_new_application_with_newer_server_restores_backup(cluster: Cluster):
     model, unit = cluster.model, "copy/0"
     assert cluster.ask(cluster.primary(), "redis", "SET order:moved paid") == ["OK"]
     backup = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]
-    model.deploy(cluster.charm, app="copy", resources={"redis-image": "valkey-9"})
+    model.deploy(cluster.charm, app="copy", resources={"redis-image": newer_server()})
     model.integrate("copy:s3-credentials", f"{object_store.APP}:s3-credentials")
 
     def workload_status(status) -> dict[str, str]:
@@ -280,7 +281,7 @@ def test_new_application_with_newer_server_restores_backup(cluster: Cluster):
     model.wait(
         lambda status: "was restored" in workload_status(status)["message"], 120, "the restore"
     )
-    found = model.exec(unit, "redis", ["valkey-cli", "-a", password, "GET", "order:moved"])
+    found = model.exec(unit, "redis", ["redis-cli", "-a", password, "GET", "order:moved"])
     assert found.stdout.strip() == "paid"
 
 

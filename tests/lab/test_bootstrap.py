@@ -136,7 +136,9 @@ def test_redis_user_has_no_token_pebble_or_new_privileges(trio: Cluster, contain
     for command in ("exec id", f"pull {ACCOUNT}/token /tmp/token", f"stop {container}"):
         assert "access denied" in run(f"{pebble} {command}")
     servers = "$(grep -lE '^Name:.(redis-server|pod-agent)' /proc/[0-9]*/task/*/status)"
-    flags = run(f"grep -hs NoNewPrivs $(grep -ls '^Uid:.'$(id -u redis) {servers})", "root")
+    flags = run(
+        f"grep -hs NoNewPrivs $(grep -ls '^Uid:.'$(id -u redis || id -u valkey) {servers})", "root"
+    )
     assert set(flags.splitlines()) == {"NoNewPrivs:\t1"}
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from lab import images
+from lab import images, server_image
 from lab.client import cache
 from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
@@ -163,7 +163,7 @@ def test_broken_image_blocks_application_with_its_cause(cluster: Cluster, tmp_pa
     # The way to roll back leaves no room for the cause in `juju status`.
     assert "liblzf.so.1" in cluster.run("status")["app-status"]
 
-    cluster.model.attach_resource(APP, "redis-image", "redis-7.0")
+    cluster.model.attach_resource(APP, "redis-image", server_image.selected())
     wait_for_end_of_refresh(cluster)
 
 
@@ -330,7 +330,7 @@ def test_refresh_stays_paused_across_controller_restart(cluster: Cluster):
 @pytest.mark.long
 def test_rollback_is_offered_only_while_primary_has_old_rdb_format(tmp_path: Path):
     with Cluster("rollback", tmp_path) as cluster:
-        cluster.form(4)
+        cluster.form(4, {"redis-image": "redis-7.0"})
         units = [f"{APP}/{number}" for number in range(4)]
         cluster.model.trust(APP)
         cluster.model.config(APP, {PAUSE: "first"})

@@ -7,13 +7,14 @@ from collections.abc import Iterator
 
 import pytest
 
+from lab import server_image
 from trials.chaos.mixed import checks, plans
 from trials.chaos.mixed.configurations import Configuration
 from trials.chaos.mixed.deployment import Deployment
 from trials.chaos.mixed.profile import Mixed
 from trials.chaos.rounds import Event
 
-SINGLE = Configuration("redis-7.0", 1, "fast", "off", False, False, False, "3.6")
+SINGLE = Configuration(server_image.selected(), 1, "fast", "off", False, False, False, "3.6")
 
 
 @pytest.fixture(scope="module")

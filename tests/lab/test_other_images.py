@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import images
+from lab import images, server_image
 from lab.client import cache
 from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 
@@ -22,8 +22,6 @@ pytestmark = pytest.mark.extended
 
 UNIT = f"{APP}/0"
 IMAGES = {
-    # The lab simulates this tag with Redis 7.0; the next entry covers a real 7.2.
-    "redis:7.2.17": "7.0.",
     "redis:7.2": "7.2.",
     "redis:8": "8.0.",
     "redis:8.8": "8.8.",
@@ -32,7 +30,7 @@ IMAGES = {
     # The lab simulates this image with Redis 7.0.
     "ghcr.io/canonical/charmed-redis:7.2.5-22.04-edge": "7.0.",
 }
-"""Expected workload version prefix for each image in docs/how-to/deploy.md."""
+"""Expected workload version prefix for each other image in docs/how-to/deploy.md."""
 SENTINEL_METRICS = "/scrape?target=redis://127.0.0.1:26379"
 """The exporter path of the Sentinel scrape job."""
 LAYER = Path("var/lib/pebble/default/layers/001-charmed-redis.yaml")
@@ -221,11 +219,21 @@ def test_minimal_image_with_only_redis_programs_works(
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("image", IMAGES)
+def test_valkey_without_links_named_redis_works(
+    tmp_path: Path, make_cluster: Callable[..., Cluster]
+):
+    tree = ImageTree(tmp_path / "image", "valkey-9")
+    tree.drop(*map(str, tree.path.glob("usr/local/bin/redis-*")))
+    check_switchover_and_metrics(make_cluster(2, {"redis-image": str(tree.path)}))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("image", [server_image.default_reference(), *IMAGES])
 def test_documented_image_supports_switchover_and_metrics(
     image: str, make_cluster: Callable[..., Cluster]
 ):
     cluster = make_cluster(2, {"redis-image": image})
+    expected = IMAGES.get(image) or str(server_image.version()).lower().removeprefix("redis ")
     for unit in cluster.units().values():
-        assert unit["version"].startswith(IMAGES[image].replace(" ", "-"))
+        assert unit["version"].startswith(expected.replace(" ", "-"))
     check_switchover_and_metrics(cluster)

@@ -11,7 +11,12 @@ import pytest
 import constants as c
 from lab.waiting import wait_until_clear
 from tests.functional.helpers.restore import KEY, OTHER_KEY
-from tests.lab.helpers.backups import assert_restore_is_refused, run_action, wait_for_restore_point
+from tests.lab.helpers.backups import (
+    assert_restore_is_refused,
+    newer_server,
+    run_action,
+    wait_for_restore_point,
+)
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store, pitr
 
@@ -104,7 +109,7 @@ def test_other_application_with_newer_server_restores_point_in_time(cluster: Clu
     wait_for_restore_point(cluster)
     write(cluster, "SET order copied")
     params = {"restore-to-time": wait_for_restore_point(cluster)}
-    model.deploy(cluster.charm, app="copy", resources={"redis-image": "valkey-9"})
+    model.deploy(cluster.charm, app="copy", resources={"redis-image": newer_server()})
     model.integrate("copy:s3-credentials", f"{object_store.APP}:s3-credentials")
 
     def unit_status(status) -> dict[str, str]:
@@ -125,7 +130,7 @@ def test_other_application_with_newer_server_restores_point_in_time(cluster: Clu
     # A warning that comes after the action has returned shows only in the status.
     assert APP in (warning or unit_status(model.status())["message"])
     password = run_action(cluster, unit, "get-initial-admin-password")["redis-password"]
-    found = model.exec(unit, "redis", ["valkey-cli", "-a", password, "GET", "order"])
+    found = model.exec(unit, "redis", ["redis-cli", "-a", password, "GET", "order"])
     assert found.stdout.strip() == "copied"
     model.remove_application("copy")
 

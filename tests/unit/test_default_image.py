@@ -1,19 +1,16 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The default image in ``metadata.yaml``, the manual and the lab."""
+"""The default image in ``metadata.yaml``, the manual, the lab and the workflows."""
 
 import re
 from pathlib import Path
 
-import yaml
-
-from lab import images
+from lab import images, server_image
 from tests.unit.support import manual
 
 ROOT = Path(__file__).parents[2]
-METADATA = yaml.safe_load((ROOT / "metadata.yaml").read_text())
-DEFAULT = METADATA["resources"]["redis-image"]["upstream-source"]
+DEFAULT = server_image.default_reference()
 
 
 def test_default_image_is_official_and_pinned():
@@ -25,7 +22,21 @@ def test_documented_deploy_commands_use_default_image():
     assert set(re.findall(r"juju deploy .*redis-image=(redis:[\w.-]+)", text)) == {DEFAULT}
 
 
+def test_documents_and_terraform_name_no_other_patch_of_default_series():
+    files = (*ROOT.glob("*/README.md"), *ROOT.glob("terraform/**/*.tf"))
+    text = "\n".join((*manual.PAGES, *(file.read_text() for file in files)))
+    series = re.escape(DEFAULT.rpartition(".")[0])
+    assert set(re.findall(rf"(?<![\w-]){series}\.\d+", text)) == {DEFAULT}
+
+
 def test_lab_builds_default_image_from_debian_packages():
-    name = images.standing_for(DEFAULT)
-    assert name is not None
-    assert images.recipe(name).conda == ()
+    assert images.standing_for(DEFAULT) == server_image.STAND_IN
+    assert images.recipe(server_image.STAND_IN).conda == ()
+
+
+def test_workflows_run_lab_on_real_default_image():
+    text = "".join(file.read_text() for file in ROOT.glob(".github/workflows/*.yaml"))
+    # Only the lab needs root.
+    commands = re.findall(r"run: sudo .*", text)
+    assert commands
+    assert all(f" IMAGE={server_image.DEFAULT_REFERENCE} " in each for each in commands)

@@ -219,6 +219,15 @@ def test_change_of_a_test_helper_runs_all_test_files_again(root: Path):
     assert calls(root) == ["good", "good"]
 
 
+def test_part_that_passed_on_one_image_runs_again_on_another(
+    root: Path, monkeypatch: pytest.MonkeyPatch
+):
+    for image in ("redis-7.2", "redis-7.2", "valkey-9"):
+        monkeypatch.setenv("IMAGE", image)
+        check(root, ["soak"])
+    assert len(calls(root)) == 2
+
+
 def test_variables_of_the_outer_make_do_not_reach_a_part(
     root: Path, monkeypatch: pytest.MonkeyPatch
 ):

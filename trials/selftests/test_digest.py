@@ -190,7 +190,7 @@ def test_expiry_times_may_differ_only_within_tolerance(start: Start):
     "name",
     [
         *(pytest.param(name, marks=pytest.mark.long) for name in ("redis-6.2", "redis-7.2")),
-        *("redis-7.0", "redis-8.0", "valkey-8.1", "valkey-9"),
+        *dict.fromkeys((server_image.selected(), "redis-8.0", "valkey-8.1", "valkey-9")),
     ],
 )
 def test_native_replica_matches_primary_after_workload(start: Start, name: str):
@@ -199,7 +199,8 @@ def test_native_replica_matches_primary_after_workload(start: Start, name: str):
     run(replica, f"REPLICAOF {primary.host} {primary.port}")
     wait_until(lambda: b"connected" in (try_call(replica, "ROLE") or ()), "the full sync", LIMIT_S)
     started_ms = time.monotonic() * 1000
-    without = operations.UNSAFE_ON_REDIS_8 if name == "redis-8.0" else ()
+    is_redis_8 = server_image.version(name).is_at_least(redis=(8,))
+    without = operations.UNSAFE_ON_REDIS_8 if is_redis_8 else ()
     with contextlib.closing(Workload(primary, seed=1, without=without)) as workload:
         sent = [workload.send() for _ in range(1500)]
     assert {each.operation for each in sent} == {each.name for each in workload.operations}
@@ -209,7 +210,7 @@ def test_native_replica_matches_primary_after_workload(start: Start, name: str):
     original = digest.take(primary)
     assert digest.differences(original, digest.take(replica), drift_ms) == []
     kinds = {"string", "list", "set", "zset", "hash", "stream"}
-    kinds |= {"vectorset"} if name == "redis-8.0" else set()
+    kinds |= {"vectorset"} if is_redis_8 else set()
     assert {item.kind for item in original.items.values()} >= kinds
 
 

@@ -7,6 +7,7 @@ import json
 import time
 from collections.abc import Mapping
 
+from lab import server_image
 from tests.lab.helpers.lab_cluster import Cluster
 from trials import pitr
 from trials.clients import checker
@@ -76,3 +77,8 @@ def wait_for_restore_point(cluster: Cluster) -> str:
         moment = pitr.moment_at(time.monotonic() + 1)
         cluster.until(lambda at=moment: pitr.not_recorded(cluster, at))
     return moment
+
+
+def newer_server() -> str:
+    """Return Valkey 9 if it is newer and reads the selected server's data, else that server."""
+    return "valkey-9" if server_image.version().number < (7, 4) else server_image.selected()

@@ -9,8 +9,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
+from lab import server_image
+
+_OTHER_IMAGES = ("redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9", "charmed-redis")
+_FIRST_IMAGE = (
+    server_image.STAND_IN if server_image.selected() in _OTHER_IMAGES else server_image.selected()
+)
 VALUES: Mapping[str, tuple[Any, ...]] = {
-    "image": ("redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9", "charmed-redis"),
+    "image": (_FIRST_IMAGE, *_OTHER_IMAGES),
     "units": (1, 2, 3, 5),
     "persistence": ("fast", "durable", "none"),
     "tls": ("off", "on", "mutual", "partial"),
