@@ -101,10 +101,10 @@ def redis_status(text: str) -> RedisStatus:
     found = decode(text or "{}", _StatusFile)
     if damage := _section(found.damage, AofDamage):
         # Cut the error message at the first unprintable character: it may quote corrupt AOF bytes.
-        damage = replace(damage, why=re.split("[^ -~]", damage.why)[0][:_REASON_LIMIT])
+        damage = replace(damage, reason=re.split("[^ -~]", damage.reason)[0][:_REASON_LIMIT])
     unsupported = _section(found.unreadable, UnsupportedData)
-    if unsupported and unsupported.primary == "volume":
-        unsupported = replace(unsupported, primary=None)
+    if unsupported and unsupported.source == "volume":
+        unsupported = replace(unsupported, source=None)
     return RedisStatus(
         _one_line(found.ended)[:_REASON_LIMIT] or None,
         damage,

@@ -134,7 +134,7 @@ func undoReplicaOf(ctx context.Context, own node.Redis, address string) error {
 	if err != nil {
 		return err // Redis refuses while it loads the external data.
 	}
-	undone := status.UndoneReplicaOf{Time: time.Now().Unix(), Address: address, Copied: !before.LinkNeverUp}
+	undone := status.UndoneReplicaOf{TimeS: time.Now().Unix(), Address: address, Copied: !before.LinkNeverUp}
 	slog.Warn("external Redis: REPLICAOF was run on the primary, and is undone", "address", address, "copied", undone.Copied)
 	status.OfRedis.Update(func(s *status.Redis) { s.ReplicaOf = undone })
 	notify.Charm(notify.Now)

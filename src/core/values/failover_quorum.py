@@ -5,8 +5,6 @@
 
 from typing import Literal
 
-from msgspec import field
-
 from core.values.base import AgentReport, Name, Record, Value
 
 
@@ -49,14 +47,14 @@ class Candidate(AgentReport):
     has: Literal["unknown", "offset", "all"]
     """The unit's writes of that generation: those up to ``offset``, or all as its primary."""
     offset: int = 0
-    at_risk: tuple[str, ...] = field(name="units", default=())
+    at_risk: tuple[str, ...] = ()
     """The hosts that may have confirmed writes which this unit lacks."""
 
 
 class ForcedFailover(AgentReport):
     is_promoted: bool
     """The unit chosen with ``force-failover`` has been observed in the primary role."""
-    at_risk: tuple[str, ...] = field(name="units", default=())
+    at_risk: tuple[str, ...] = ()
     """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
     even if those writes were acknowledged."""
     candidates: tuple[Candidate, ...] = ()

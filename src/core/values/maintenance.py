@@ -6,8 +6,6 @@
 import enum
 from collections.abc import Mapping
 
-from msgspec import field
-
 from core.values.base import AgentReport, Name, Record
 from core.values.exposure import ExternalReport
 
@@ -61,12 +59,12 @@ class Resize(AgentReport):
     cause: Name
     """A key of the texts in ``decisions.sizes.sizing``, which use the other fields."""
     pod: str = ""
-    amount: int = field(name="bytes", default=0)
+    amount: int = 0
     detail: str = ""
 
 
 class MaintenanceView(AgentReport):
-    is_forbidden: bool = field(name="forbidden", default=False)
+    is_forbidden: bool = False
     """Kubernetes denies access to the StatefulSet."""
     refresh: Refresh | None = None
     stateful_set: str = ""

@@ -7,7 +7,7 @@ import enum
 from collections.abc import Mapping
 from typing import Annotated
 
-from msgspec import Meta, field
+from msgspec import Meta
 
 from core.values.base import Address, AgentReport, Name, Record, Value
 
@@ -22,7 +22,7 @@ class AofDamage(AgentReport):
     nothing is recoverable."""
     total: int
     file: Name
-    why: str = field(name="reason")
+    reason: str
 
     @property
     def is_whole(self) -> bool:
@@ -32,7 +32,7 @@ class AofDamage(AgentReport):
 class UnsupportedData(AgentReport):
     """Describes data in a format that this unit's Redis version cannot read."""
 
-    primary: Name | None = field(name="source")
+    source: Name | None
     """The primary that has the data; None if the data is on this unit's volume."""
     theirs: _Server
     """The server that wrote the data, such as ``Redis 8.0.2``."""
@@ -60,7 +60,7 @@ class ServiceView(AgentReport):
 class UndoneReplicaOf(AgentReport):
     """An operator's ``REPLICAOF`` on the primary, which the pod agent has undone."""
 
-    time_s: Annotated[int, Meta(ge=0, lt=10**10)] = field(name="time")
+    time_s: Annotated[int, Meta(ge=0, lt=10**10)]
     """The Unix time at which the pod agent reverted the command."""
     address: Address
     copied: bool
@@ -97,7 +97,7 @@ class Image(AgentReport):
     user: str = ""
     group: str = ""
     missing: tuple[str, ...] = ()
-    memory_bytes: int | None = field(name="memory", default=None)
+    memory_bytes: int | None = None
     """The container's memory limit, or None if unlimited."""
     modules: tuple[str, ...] = ()
     """The paths of the modules in the image."""

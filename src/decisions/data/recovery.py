@@ -89,7 +89,7 @@ def why_no_repair(state: ClusterState, confirmed: int) -> str | None:
     found = state.volume.damage
     if found is None:
         return messages.NOT_DAMAGED
-    if "databases" in found.why:
+    if "databases" in found.reason:
         return damaged(state)
     if confirmed != found.bytes:
         return messages.NOT_CONFIRMED_BYTES.format(bytes=found.bytes, total=found.total)
@@ -103,12 +103,12 @@ def damaged(state: ClusterState) -> str | None:
     found = state.volume.damage
     if found is None:
         return None
-    if "databases" in found.why:
+    if "databases" in found.reason:
         return messages.TOO_FEW_DATABASES.format(file=found.file, databases=state.config.databases)
     text = messages.UNREADABLE if found.is_whole else messages.DAMAGED
     unit = state.unit(state.host)
     return text.format(
-        bytes=found.bytes, total=found.total, file=found.file, why=found.why, unit=unit
+        bytes=found.bytes, total=found.total, file=found.file, why=found.reason, unit=unit
     )
 
 

@@ -33,8 +33,8 @@ def unsupported_data(state: ClusterState) -> str | None:
     """Return a status if this Redis version cannot read the data on disk or from the primary."""
     found = state.volume.unsupported_data
     if found is not None:
-        text = messages.OTHER_PRIMARY if found.primary else messages.OTHER_VERSION
-        return text.format(own=found.own, theirs=found.theirs, unit=state.unit(found.primary))
+        text = messages.OTHER_PRIMARY if found.source else messages.OTHER_VERSION
+        return text.format(own=found.own, theirs=found.theirs, unit=state.unit(found.source))
     own = state.own_redis
     if own is None or own.is_primary or own.link_up or own.primary_host not in state.redis:
         return None

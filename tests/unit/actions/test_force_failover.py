@@ -15,8 +15,8 @@ from workload import agent_reports
 from workload.agent import PodAgent
 
 VOTES = [
-    {"host": host(0), "generation": 2, "has": "offset", "offset": 70, "units": [host(1)]},
-    {"host": host(1), "generation": 2, "has": "unknown", "offset": 0, "units": [host(0)]},
+    {"host": host(0), "generation": 2, "has": "offset", "offset": 70, "atRisk": [host(1)]},
+    {"host": host(1), "generation": 2, "has": "unknown", "offset": 0, "atRisk": [host(0)]},
     {"host": host(2), "generation": 0, "has": "unknown", "offset": 0},
 ]
 
@@ -29,7 +29,7 @@ def promoted(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[str]:
     def force(_: PodAgent, primary: str, chosen: str, is_confirmed: bool) -> ForcedFailover:
         found.extend([chosen] * is_confirmed)
         (vote,) = (each for each in VOTES if each["host"] == chosen)
-        report = {"units": vote["units"], "isPromoted": is_confirmed, "candidates": VOTES}
+        report = {"atRisk": vote["atRisk"], "isPromoted": is_confirmed, "candidates": VOTES}
         return agent_reports.forced_failover(json.dumps(report))
 
     monkeypatch.setattr(PodAgent, "force_failover", force)

@@ -32,7 +32,7 @@ def config_dir(juju: Juju, number: int) -> Path:
 
 def report(juju: Juju, **fields: Any) -> None:
     """Stub every pod agent's maintenance report, as a file and as ``show-refresh`` output."""
-    text = json.dumps({"forbidden": False, "refresh": None, **fields})
+    text = json.dumps({"isForbidden": False, "refresh": None, **fields})
     status = json.dumps({"maintenance": json.loads(text)})
     for number in range(juju.size):
         (config_dir(juju, number) / Path(c.HELPERS_STATUS).name).write_text(status)
@@ -146,7 +146,7 @@ def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
 
 
 def test_only_pausing_refresh_requires_juju_trust(juju: Juju):
-    report(juju, forbidden=True)
+    report(juju, isForbidden=True)
     assert juju.update_status(0).app_status == testing.ActiveStatus()
     juju.config = {PAUSE: " First"}
     shown = juju.config_changed(0).app_status
@@ -208,7 +208,7 @@ def test_refresh_action_releases_next_pod(
     [
         ("resume-refresh", {}, {}, "No refresh is paused"),
         ("resume-refresh", {}, {"refresh": refresh("replacing")}, "No refresh is paused"),
-        ("resume-refresh", {}, {"forbidden": True}, "juju trust"),
+        ("resume-refresh", {}, {"isForbidden": True}, "juju trust"),
         ("resume-refresh", {}, {"refresh": refresh("copying")}, "cannot take over yet"),
         ("force-refresh-start", {}, {"refresh": refresh("paused")}, "at least one"),
         ("force-refresh-start", NO_DATA, {"refresh": refresh("starting")}, "container=false"),
@@ -249,14 +249,14 @@ def test_status_action_has_the_statuses_that_juju_status_cuts(juju: Juju):
 
 
 def test_status_action_shows_charm_version_of_its_unit(juju: Juju):
-    juju.charms = {0: "8+0123456789ab", 1: "9+ba9876543210"}
+    juju.charms = {0: "9+0123456789ab", 1: "10+ba9876543210"}
     assert {n: juju.action(n, "status")["charm-version"] for n in juju.charms} == juju.charms
 
 
 def test_pre_refresh_check_warns_only_without_trust(juju: Juju):
     report(juju)
     assert "warning" not in juju.action(0, "pre-refresh-check")
-    report(juju, forbidden=True)
+    report(juju, isForbidden=True)
     warning = juju.action(0, "pre-refresh-check")["warning"]
     assert "the only copy" in warning and warning.endswith(f"juju trust {APP} --scope=cluster")
 

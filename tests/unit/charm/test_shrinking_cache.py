@@ -17,7 +17,7 @@ def test_report_of_the_agent_alone_changes_maxmemory(juju: Juju):
     juju.config_changed(0, config=config)
     status = Path(juju.container(0, c.SENTINEL).mounts["etc"].source, Path(c.HELPERS_STATUS).name)
     for cause, size in (("below-data", 0), ("evicting", GIB // 2), ("only-copy", 0)):
-        report = {"forbidden": False, "memory": {"wanted": GIB, "cause": cause}}
+        report = {"isForbidden": False, "memory": {"wanted": GIB, "cause": cause}}
         status.write_text(json.dumps({"maintenance": report}))
         juju.update_status(0, config=config)
         assert juju.agent_config(0, c.REDIS)["maxMemory"] == {"bytes": size, "percent": 50}

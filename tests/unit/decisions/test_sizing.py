@@ -25,7 +25,7 @@ AGENT = Path(__file__).parents[3] / "agent/internal/k8s/sizing/sizing.go"
 
 
 def reported(**report: object) -> ClusterState:
-    view = agent_reports.maintenance(json.dumps({"forbidden": False, **report}))
+    view = agent_reports.maintenance(json.dumps({"isForbidden": False, **report}))
     return replace(at_rest(), config=Config(memory_bytes=GIB, volume_bytes=GIB), maintenance=view)
 
 
@@ -61,7 +61,7 @@ def test_cpu_is_read_as_people_type_it():
     ],
 )
 def test_cpu_is_refused_in_its_own_units(wanted: int, cause: str, amount: int, text: str):
-    report = {"wanted": wanted, "cause": cause, "bytes": amount, "detail": "the emptiest node"}
+    report = {"wanted": wanted, "cause": cause, "amount": amount, "detail": "the emptiest node"}
     state = replace(reported(cpu=report), config=Config(millicores=wanted))
     assert str(sizing.blocked_status(state)).startswith(text)
 
@@ -97,7 +97,7 @@ def test_every_cause_of_the_agent_has_one_status():
     ],
 )
 def test_cache_evicts_only_for_memory_that_will_be_applied(policy, wanted, cause, is_lowered):
-    state = reported(memory={"wanted": wanted, "cause": cause, "bytes": wanted})
+    state = reported(memory={"wanted": wanted, "cause": cause, "amount": wanted})
     config = replace(state.config, memory_percent=50, settings=(("maxmemory-policy", policy),))
     state = replace(state, config=config)
     assert sizing.maxmemory_bytes(state, 4 * GIB) == GIB // 2 * is_lowered
@@ -107,7 +107,7 @@ def test_cache_evicts_only_for_memory_that_will_be_applied(policy, wanted, cause
 
 
 def test_refusal_has_the_figures_until_the_option_changes():
-    report = {"wanted": GIB, "cause": "below-data", "pod": "redis-k8s-1", "bytes": 1344 << 20}
+    report = {"wanted": GIB, "cause": "below-data", "pod": "redis-k8s-1", "amount": 1344 << 20}
     state = reported(memory=report)
     text = "memory=1G is not applied: the data of redis-k8s/1 needs 1344M"
     assert sizing.blocked_status(state) == text
@@ -121,7 +121,7 @@ def test_rejected_pod_explains_other_faults():
 
 
 def test_trust_is_needed_only_with_an_option():
-    state = reported(forbidden=True)
+    state = reported(isForbidden=True)
     assert "juju trust redis-k8s --scope=cluster" in str(sizing.blocked_status(state))
     assert sizing.blocked_status(replace(state, config=Config())) is None
     only_cpu = replace(state, config=Config(millicores=500))

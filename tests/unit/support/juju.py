@@ -56,7 +56,7 @@ PASSWORDS = {
 MEMORY_BYTES = 2**30
 WITHOUT_SERVICE = messages.POD_HOST.format(reason="no service account")
 """The application's status with a client, since these tests have no Kubernetes API by default."""
-CHARM = "9+0123456789ab"
+CHARM = "10+0123456789ab"
 """The charm version that units run by default."""
 
 
@@ -86,7 +86,7 @@ def image_of(
 ) -> set[testing.Exec]:
     """Return the pod agent's exec results for an image with these properties."""
     found = {"server": server, "user": user, "group": user, "missing": missing}
-    text = json.dumps({**found, "memory": memory_bytes or 0})
+    text = json.dumps({**found, "memoryBytes": memory_bytes or 0})
     # check-volume succeeds: the image's user owns all files.
     usable = testing.Exec([c.AGENT, "check-volume"])
     return {

@@ -65,7 +65,7 @@ def test_invalid_part_of_status_is_logged_and_hides_no_other(caplog: pytest.LogC
 
 
 DAMAGE = {"bytes": 1, "total": 2, "file": "a.aof", "reason": "bad\x1b[2J"}
-REPLICA_OF = {"time": 3600, "address": "[::1]:6379", "copied": True}
+REPLICA_OF = {"timeS": 3600, "address": "[::1]:6379", "copied": True}
 
 
 @pytest.mark.parametrize(
@@ -75,7 +75,7 @@ REPLICA_OF = {"time": 3600, "address": "[::1]:6379", "copied": True}
         {"damage": DAMAGE | {"file": "\u00e4.aof"}},
         {"damage": DAMAGE | {"bytes": "1"}},
         {"damage": [DAMAGE]},
-        {"replicaOf": REPLICA_OF | {"time": 10**30}},
+        {"replicaOf": REPLICA_OF | {"timeS": 10**30}},
         {"replicaOf": REPLICA_OF | {"address": "a" * 301}},
         {"memory": {"delay": "x\n" * 10_000}},
     ],
@@ -110,12 +110,12 @@ def test_helpers_status_is_decoded():
     refresh = {"phase": "paused", "pod": "a", "refreshed": ["b"], "pods": 3, "oldImage": "i"}
     refresh |= {"ahead": ["c"], "withoutHooks": ["d"], "keepsCharm": True, "option": "memory"}
     maintenance = {
-        "forbidden": True,
+        "isForbidden": True,
         "refresh": refresh,
         "statefulSet": "uid",
         "nodes": {"a": "n"},
         "isModelSpread": True,
-        "memory": {"wanted": 2, "cause": "c", "pod": "a", "bytes": 1, "detail": "a\n b"},
+        "memory": {"wanted": 2, "cause": "c", "pod": "a", "amount": 1, "detail": "a\n b"},
     }
     text = json.dumps({"service": service, "maintenance": maintenance})
     found = agent_reports.helpers_status(text)
@@ -147,7 +147,9 @@ def test_restore_status_is_decoded_and_shortened():
 
 @pytest.mark.parametrize(("memory", "limit"), [(0, None), (9, 9)])
 def test_image_is_decoded(memory: int, limit: int | None):
-    text = json.dumps({"server": "s", "user": "u", "group": "g", "missing": [], "memory": memory})
+    text = json.dumps(
+        {"server": "s", "user": "u", "group": "g", "missing": [], "memoryBytes": memory}
+    )
     assert agent_reports.image(text) == Image("s", "u", "g", memory_bytes=limit)
 
 

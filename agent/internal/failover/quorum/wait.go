@@ -195,8 +195,8 @@ const forceLimit = 60 * time.Second
 
 // ForceResult is the result of Force.
 type ForceResult struct {
-	Units      []string `json:"units,omitempty"` // units that may have confirmed writes which the chosen unit lacks
-	IsPromoted bool     `json:"isPromoted"`      // the chosen unit was seen as the primary of a new generation
+	AtRisk     []string `json:"atRisk,omitempty"` // units that may have confirmed writes which the chosen unit lacks
+	IsPromoted bool     `json:"isPromoted"`       // the chosen unit was seen as the primary of a new generation
 
 	Candidates []Candidate `json:"candidates,omitempty"` // the units that have voted
 }
@@ -204,10 +204,10 @@ type ForceResult struct {
 // Candidate describes a unit that the operator could promote.
 type Candidate struct {
 	Host       string   `json:"host"`
-	Generation int      `json:"generation"`      // the last one that the unit has joined; 0 if it has no record
-	Has        Extent   `json:"has"`             // how much of that generation the unit is known to have
-	Offset     int64    `json:"offset"`          // valid if Has is UpToOffset
-	Units      []string `json:"units,omitempty"` // units that may have confirmed writes which this unit lacks
+	Generation int      `json:"generation"`       // the last one that the unit has joined; 0 if it has no record
+	Has        Extent   `json:"has"`              // how much of that generation the unit is known to have
+	Offset     int64    `json:"offset"`           // valid if Has is UpToOffset
+	AtRisk     []string `json:"atRisk,omitempty"` // units that may have confirmed writes which this unit lacks
 }
 
 // Extent says which writes of a generation a unit is known to have.
@@ -226,7 +226,7 @@ func (all Votes) describe(vote Vote, existing []string) Candidate {
 	} else if vote.Has.Generation > 0 {
 		found.Has, found.Offset = UpToOffset, vote.Has.Offset
 	}
-	found.Units = config.Without(all.CoveredBy(vote).missing(existing), vote.Host)
+	found.AtRisk = config.Without(all.CoveredBy(vote).missing(existing), vote.Host)
 	return found
 }
 
@@ -257,7 +257,7 @@ func (b Ballot) Compare(host string) (found ForceResult) {
 	for _, each := range votes {
 		candidate := votes.describe(each, b.cluster.PeersAndLeaving())
 		if found.Candidates = append(found.Candidates, candidate); each.Host == host {
-			found.Units = candidate.Units
+			found.AtRisk = candidate.AtRisk
 		}
 	}
 	return found

@@ -34,8 +34,8 @@ const (
 
 // Report is the maintenance state that the charm shows in its status.
 type Report struct {
-	Forbidden bool             `json:"forbidden"` // Kubernetes denies access to the StatefulSet
-	Refresh   *refresh.Refresh `json:"refresh"`   // progress of a refresh that the StatefulSet partition controls, or nil
+	IsForbidden bool             `json:"isForbidden"` // Kubernetes denies access to the StatefulSet
+	Refresh     *refresh.Refresh `json:"refresh"`     // progress of a refresh that the StatefulSet partition controls, or nil
 
 	StatefulSet   string            `json:"statefulSet,omitempty"`   // its UID, once Kubernetes has allowed reading it
 	Nodes         map[string]string `json:"nodes,omitempty"`         // the node of each pod of the application
@@ -70,11 +70,11 @@ func Run(ctx context.Context, cluster *config.Cluster, write func(Report)) {
 		areNodesDue := time.Since(nodesSeenAt) >= nodesInterval
 		if areNodesDue {
 			nodesSeenAt = time.Now()
-			report.Forbidden = k.connect() != nil || report.Forbidden
+			report.IsForbidden = k.connect() != nil || report.IsForbidden
 		}
 		if k.api != nil {
 			k.syncRefresh(ctx, &report)
-			if areNodesDue || report.Forbidden != k.published.Forbidden {
+			if areNodesDue || report.IsForbidden != k.published.IsForbidden {
 				k.syncPods(ctx, &report)
 			}
 		}
@@ -91,7 +91,7 @@ func Run(ctx context.Context, cluster *config.Cluster, write func(Report)) {
 func Show(ctx context.Context, c *config.Cluster) (Report, error) {
 	progress, err := refresh.Progress(ctx, c)
 	if errors.Is(err, kube.ErrForbidden) {
-		return Report{Forbidden: true}, nil
+		return Report{IsForbidden: true}, nil
 	}
 	return Report{Refresh: progress}, err
 }
@@ -110,14 +110,14 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
 		set, progress, err := refresh.Reconcile(ctx, k.api, k.cluster, probe.Pod, &k.failures)
 		if err == nil {
-			report.Forbidden, report.StatefulSet, report.Refresh = false, set.Metadata.UID, progress
+			report.IsForbidden, report.StatefulSet, report.Refresh = false, set.Metadata.UID, progress
 			k.syncSize(ctx, set, report)
 		}
 		return err
 	})
 	if errors.Is(err, kube.ErrForbidden) {
 		// Without "juju trust" the StatefulSet partition cannot be managed. That is a supported setup, not an error.
-		report.Forbidden, report.StatefulSet, report.Refresh, report.Memory, report.CPU, report.Volume = true, "", nil, nil, nil, nil
+		report.IsForbidden, report.StatefulSet, report.Refresh, report.Memory, report.CPU, report.Volume = true, "", nil, nil, nil, nil
 		return
 	}
 	k.failures.Record(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
@@ -131,7 +131,7 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 	own, exists := kube.FindPod(pods, config.PodOf(k.cluster.Host))
 	report.LacksCPU = exists && own.Spec.Demand(kube.CPU, kube.RedisContainer).Request == 0
 	if report.Refresh == nil {
-		err := refresh.HandleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
+		err := refresh.HandleStranded(ctx, k.api, k.cluster, pods, !report.IsForbidden)
 		k.failures.Record(err, "refresh: old pods cannot be checked or replaced; trying again")
 	}
 	nodes := nodesOf(pods)
@@ -184,7 +184,7 @@ func (r Report) noticeDelay(c *config.Cluster) time.Duration {
 
 // statusFields returns the report with only the values that affect a Juju status.
 func (r Report) statusFields(c *config.Cluster) Report {
-	r.Forbidden = r.Forbidden && (c.PauseAfter.Pauses() || c.HasSize())
+	r.IsForbidden = r.IsForbidden && (c.PauseAfter.Pauses() || c.HasSize())
 	r.StatefulSet, r.Nodes, r.IsModelSpread, r.LacksCPU = "", nil, false, false
 	return r
 }

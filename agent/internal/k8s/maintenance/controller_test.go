@@ -37,7 +37,7 @@ func TestLeaderIsWokenForTrustAndMovedPods(t *testing.T) {
 		{"new pod on the only node", Report{Nodes: map[string]string{"db-0": "a"}}, on("a", false), false},
 		{"pod has moved", on("b", true), on("c", true), true},
 		{"all on one node", on("b", true), on("a", false), true},
-		{"trust", Report{Forbidden: true}, Report{StatefulSet: "1"}, true},
+		{"trust", Report{IsForbidden: true}, Report{StatefulSet: "1"}, true},
 		{"recreated", Report{StatefulSet: "1"}, Report{StatefulSet: "2"}, true},
 	} {
 		if each.now.concernsLeader(each.before) != each.want {

@@ -42,7 +42,7 @@ type Resize struct {
 	Wanted int    `json:"wanted"` // the option's value that this report is about
 	Cause  Cause  `json:"cause"`
 	Pod    string `json:"pod,omitempty"`
-	Amount int    `json:"bytes,omitempty"` // in millicores for cpu
+	Amount int    `json:"amount,omitempty"` // in millicores for cpu
 	Detail string `json:"detail,omitempty"`
 
 	Resource   kube.Resource `json:"-"` // of that option

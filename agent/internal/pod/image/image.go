@@ -9,17 +9,17 @@ import (
 
 // Image describes a container image to the charm.
 type Image struct {
-	Server  string   `json:"server"`
-	User    string   `json:"user"`
-	Group   string   `json:"group"`
-	Memory  int64    `json:"memory"` // limit in bytes; 0 if unlimited
-	Missing []string `json:"missing"`
-	Modules []string `json:"modules,omitempty"` // paths of the module files
+	Server      string   `json:"server"`
+	User        string   `json:"user"`
+	Group       string   `json:"group"`
+	MemoryBytes int64    `json:"memoryBytes"` // the limit; 0 if unlimited
+	Missing     []string `json:"missing"`
+	Modules     []string `json:"modules,omitempty"` // paths of the module files
 }
 
 // Inspect describes this container.
 func Inspect() Image {
-	image := Image{Memory: MemoryLimit(), Missing: []string{}, Modules: Modules()}
+	image := Image{MemoryBytes: MemoryLimit(), Missing: []string{}, Modules: Modules()}
 	for _, name := range []string{"valkey-server", "redis-server"} {
 		if _, err := exec.LookPath(name); err == nil {
 			image.Server = name

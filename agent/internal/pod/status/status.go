@@ -42,7 +42,7 @@ type Unreadable struct {
 
 // UndoneReplicaOf is an operator's REPLICAOF on the primary, which the agent has undone.
 type UndoneReplicaOf struct {
-	Time    int64  `json:"time"`    // Unix time in seconds
+	TimeS   int64  `json:"timeS"`   // Unix time in seconds
 	Address string `json:"address"` // address given to REPLICAOF
 	Copied  bool   `json:"copied"`  // Redis had already synced from Address, which replaced the application's data
 }
