@@ -36,9 +36,7 @@ if Kubernetes refuses it."""
 REPLICAS_HOST_KEY = "replicas-service"
 """The hostname of the Kubernetes Service that routes to the replicas; empty if there is none."""
 EXPOSURE_KEY = "exposure"
-"""In the application databag, the state of external access (``ExposureRecord``). In a unit
-databag, a flag that says that the unit's pod agent may create external Services, as that of the
-previous charm version does."""
+"""In the application databag, the state of external access (``ExposureRecord``)."""
 OBJECTS_KEY = "kubernetes"
 """What the leader has found in Kubernetes, for statuses and addresses (``ObjectsRecord``)."""
 STANDBY_EPOCH_KEY = "term"

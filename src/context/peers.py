@@ -192,8 +192,7 @@ class Peers:
         return {host: LegacyData.decode(text) for host, text in found.items()}
 
     def exposure(self) -> ExposureView:
-        record = migrations.exposure(self.app_data)
-        return ExposureView(record, keepers=frozenset(self.unit_data(c.EXPOSURE_KEY)))
+        return ExposureView(migrations.exposure(self.app_data))
 
     def tls_records(self) -> dict[str, TlsRecord]:
         return {host: TlsRecord.decode(text) for host, text in self.unit_data(c.TLS_KEY).items()}

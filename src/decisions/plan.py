@@ -50,7 +50,6 @@ DECISIONS = (
     restarts.unit_steps,
     server_setup.unit_steps,
     redis_clients.unit_steps,
-    external_access.unit_steps,
     backup_progress.unit_steps,
     metrics.unit_steps,
     logs_and_dashboards.unit_steps,

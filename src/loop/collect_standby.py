@@ -44,11 +44,4 @@ def standby_view(hook: Hook) -> StandbyView:
     # Fall back to the last valid revision, if there is one, so that replication continues.
     with contextlib.suppress(SecretError):
         return replace(view, source=parse_source(read(Revision.TRACKED)))
-    if view.order and view.order.secret == view.secret:
-        # The leader has accepted this secret, so the previous charm version may have read it.
-        from core.parsers import stored_source
-
-        with contextlib.suppress(SecretError):
-            content = stored_source.migrate(read(Revision.TRACKED))
-            view = replace(view, source=parse_source(content))
     return view

@@ -362,7 +362,7 @@ def test_agent_port_requires_password(cluster: Cluster):
 
 @pytest.mark.long
 def test_closed_port_keeps_election_off_and_stops_no_restart(tmp_path: Path):
-    """The default changes under a NetworkPolicy that was written for version 8."""
+    """The option is turned on under a NetworkPolicy that does not allow the port for votes."""
     with Cluster("closed", tmp_path, {**CONFIG, "failover-quorum": False}) as cluster:
         cluster.form(3)
         with quorum.port_blocked(cluster, *cluster.units()):

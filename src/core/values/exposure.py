@@ -152,8 +152,6 @@ class ExternalReport(Value):
 
 class ExposureView(Value):
     record: ExposureRecord = ExposureRecord()
-    keepers: frozenset[str] = frozenset()
-    """The former leaders of the previous charm version, whose pod agents may create Services."""
     report: ExternalReport | None = None
     """None until this hook has looked at Kubernetes, which it does after its other steps."""
     is_committed: bool = True

@@ -17,7 +17,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.steps import Requeue, SetAppData, Step
 from core.values import exposure
 from core.values.base import replace
 from core.values.exposure import ExposureRecord, ExternalReport
@@ -47,11 +47,6 @@ def _report(state: ClusterState) -> ExternalReport | None:
 
 def lacks_report(state: ClusterState) -> bool:
     return services(state) is not None and _report(state) is None
-
-
-def unit_steps(state: ClusterState) -> Iterator[Step]:
-    if state.host in state.exposure.keepers:
-        yield SetUnitData(c.EXPOSURE_KEY, "")
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
@@ -106,7 +101,7 @@ def _closed(state: ClusterState) -> ExposureRecord:
     by an earlier deployment.
     """
     record, report = state.exposure.record, _report(state)
-    is_gone = record.is_closing and report and report.is_closed and not state.exposure.keepers
+    is_gone = record.is_closing and report and report.is_closed
     if is_gone or not record.may_be_open:
         return ExposureRecord(is_closing=state.service.has_external)
     return ExposureRecord(is_closing=True, needs_tls=record.needs_tls)

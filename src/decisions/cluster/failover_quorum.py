@@ -66,7 +66,7 @@ def _scale_down_needs_election(state: ClusterState) -> bool:
 def _may_start(state: ClusterState) -> bool:
     """Whether the first election could take place. Until it has, a restarted primary needs votes.
 
-    Units that a refresh has not reached yet may have another default, and would not vote.
+    A refresh restarts the primary, and the units that it has not reached may run no hooks.
     """
     all_answer = primary_of(state) is not None and all(h in state.redis for h in state.planned)
     return not _is_refreshing(state) and (all_answer or not state.initialised)

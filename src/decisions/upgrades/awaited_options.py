@@ -37,9 +37,7 @@ def _unknown_to_leader(state: ClusterState) -> Iterator[str]:
     """Yield the options whose values differ from those that the leader has recorded."""
     recorded = state.config.recorded
     for name, value in state.config.accepted.items():
-        # This one begins after any refresh, and may differ only because the old default does.
-        is_deferred = (name, value) == ("failover-quorum", "true")
-        if OPTIONS[name].is_recorded and value != recorded.get(name, value) and not is_deferred:
+        if OPTIONS[name].is_recorded and value != recorded.get(name, value):
             yield name
     asked, in_use = state.setup.request, state.setup.in_use.request
     if asked and asked.modules != in_use.modules:

@@ -103,15 +103,14 @@ def test_invalid_secret_revision_blocks_and_keeps_replicating(juju: Juju, agent:
     assert (agent.source["address"], agent.source["standbyEpoch"]) == ("old:6379", 1)
 
 
-def test_stored_url_that_is_now_refused_blocks_and_keeps_replicating(juju: Juju, agent: Agent):
+def test_standby_without_valid_secret_blocks_and_stays_read_only(juju: Juju, agent: Agent):
     content = {"url": "export REDIS_URL=redis://:of/the#source@old:6379/0?ssl=true"}
     juju.client_secrets = (testing.Secret(content, id=SECRET_ID),)
     assert juju.update_status(0).app_status.name == "blocked" and agent.source is None
     make_standby(juju)
     status = juju.update_status(0).app_status
     assert status == testing.BlockedStatus(messages.SOURCE_NOT_ONE_URL.format(key="url"))
-    found = [agent.source[key] for key in ("address", "password", "tls", "standbyEpoch")]
-    assert found == ["old:6379", "of/the#source", True, 1]
+    assert agent.source is None and juju.agent_config(0, c.REDIS)["standbyEpoch"] == 1
 
 
 def test_rejected_promotion_changes_nothing(juju: Juju, agent: Agent):

@@ -46,7 +46,7 @@ def paused(changes: dict[str, Any] | None = None, host: str = H2) -> ClusterStat
     return replace(
         at_rest(host=host, is_leader=False),
         config=config,
-        rollout=RolloutView("9+new" if host == H2 else "8+old", "8+old", {H2: "9+new"}),
+        rollout=RolloutView("10+new" if host == H2 else "9+old", "9+old", {H2: "10+new"}),
         maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3)),
     )
 
@@ -61,10 +61,16 @@ def test_refreshed_unit_names_the_options_that_the_old_leader_does_not_see():
     assert (shown.name, shown.message) == ("active", WAITS + "continuous-backup, memory, timeout")
 
 
+def test_failover_quorum_is_named_if_the_old_leader_has_recorded_it_as_off():
+    state = paused()
+    config = replace(state.config, recorded=accepted({"failover-quorum": False}))
+    assert awaited_options.unit_note(replace(state, config=config)) == (WAITS + "failover-quorum",)
+
+
 def test_only_the_highest_unit_names_them_and_only_during_the_refresh():
     state = paused({"timeout": 60})
     assert awaited_options.unit_note(replace(state, host=H1)) == ()
-    assert awaited_options.unit_note(replace(state, rollout=RolloutView("9+new", "9+new"))) == ()
+    assert awaited_options.unit_note(replace(state, rollout=RolloutView("10+new", "10+new"))) == ()
 
 
 def test_settings_that_the_leader_has_not_validated_are_named():
@@ -95,7 +101,7 @@ def test_unit_with_the_new_charm_offers_no_rollback_to_its_own_revision():
     """Unit 3 was added in the pause, and only its pod has the memory that was then set."""
     state = replace(
         at_rest(4, host=H2),
-        rollout=RolloutView("9+new", "8+old", {H2: "9+new", H3: "9+new"}),
+        rollout=RolloutView("10+new", "9+old", {H2: "10+new", H3: "10+new"}),
         maintenance=MaintenanceView(
             refresh=Refresh(Phase.PAUSED, H2, (H3,), 4), charmhub_revision=80
         ),
@@ -125,13 +131,13 @@ def test_pod_that_is_refreshed_with_enable_tls_starts_like_the_old_units():
 def test_unit_that_is_added_with_enable_tls_waits_until_the_old_units_have_joined():
     state = replace(new_pod({}), not_joined=frozenset({H0, H1}))
     assert tls_rollout.redis_tls(state) is tls_rollout.sentinel_tls(state) is None
-    served = tls_rollout.redis_tls(replace(state, rollout=RolloutView("9+new", "9+new")))
+    served = tls_rollout.redis_tls(replace(state, rollout=RolloutView("10+new", "10+new")))
     assert served and served.mode is Mode.TLS
 
 
-@pytest.mark.parametrize("recorded", ["9+new", ""], ids=["one revision", "legacy charm"])
+@pytest.mark.parametrize("recorded", ["10+new", ""], ids=["one revision", "legacy charm"])
 def test_pod_follows_enable_tls_without_another_revision(recorded: str):
-    state = replace(new_pod({}), rollout=RolloutView("9+new", recorded))
+    state = replace(new_pod({}), rollout=RolloutView("10+new", recorded))
     served = tls_rollout.redis_tls(state)
     assert served and served.mode is Mode.TLS
 

@@ -11,7 +11,7 @@ import messages
 from core.acl_policy import acl, acl_rules
 from core.acl_policy.acl import AnonymousAccess
 from core.state import ClientsView, ClusterState
-from core.steps import Requeue, SetAppData, SetUnitData
+from core.steps import Requeue, SetAppData
 from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.values.exposure import ExposureRecord
 from core.values.redis_interface import Client
@@ -21,7 +21,7 @@ from decisions.kubernetes import turn
 from decisions.security import password_rotation
 from loop import status
 from tests.unit.support.exposure import ASKED, CLOSING, OPEN, PRIMARY, REPLICAS, exposed, reported
-from tests.unit.support.states import CREDENTIALS, H0, H1, H2, at_rest
+from tests.unit.support.states import CREDENTIALS, H0, H1, H2
 
 NONE = ExposureRecord()
 OLD = Client(2, "old", {"old/0": False}, {}, frozenset())
@@ -212,12 +212,6 @@ def test_disabling_external_access_completes_when_no_service_is_found():
     assert (wanted := external_access.services(state)) and wanted.type == ""
     assert recorded(state) == recorded(reported(state)) == CLOSING
     assert recorded(reported(state, is_closed=True)) == NONE
-
-
-def test_disabling_external_access_waits_for_former_leader_of_previous_version():
-    assert recorded(reported(exposed("false", CLOSING, keepers=(H1,)), is_closed=True)) == CLOSING
-    refreshed = exposed(keepers=(H1,), base=at_rest(host=H1, is_leader=False))
-    assert list(external_access.unit_steps(refreshed)) == [SetUnitData(c.EXPOSURE_KEY, "")]
 
 
 def test_passwordless_access_prevents_exposure():

@@ -277,7 +277,7 @@ def id_of(source: Source) -> str:
     return agent_source(replace(state, credentials=credentials, standby=standby)).id
 
 
-def test_source_id_is_the_one_that_version_8_stores():
+def test_source_id_is_the_one_that_releases_have_stored():
     plain = "a3221ff9736f0868bf7f977d42076176fd79e342c11923692f38547dc47223fa"
     full = "7c4711c98c69b13331105d75568974d143ea412f155244657e44360aa94d810d"
     assert (id_of(Source("old:6379")), id_of(FULL_SOURCE)) == (plain, full)

@@ -22,14 +22,13 @@ CLOSING = ExposureRecord(is_closing=True)
 def exposed(
     option: str = "loadbalancer",
     record: ExposureRecord = OPEN,
-    keepers: tuple[str, ...] = (),
     base: ClusterState | None = None,
 ) -> ClusterState:
     state = base or at_rest()
     accepted = {"expose-external": option}
     config = replace(state.config, accepted=accepted, recorded=accepted)
     state = state.with_passwords(operator_users=())
-    return replace(state, config=config, exposure=ExposureView(record, frozenset(keepers)))
+    return replace(state, config=config, exposure=ExposureView(record))
 
 
 def reported(state: ClusterState, **fields: Any) -> ClusterState:
