@@ -4,6 +4,7 @@
 """The pod agent starts Sentinel safely from an intact, damaged or missing sentinel.conf."""
 
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 import redis
@@ -12,9 +13,10 @@ from msgspec.structs import replace
 import constants as c
 from core.acl_policy import acl
 from decisions.security.password_rotation import logins_in_conf
+from lab import server_image
 from lab.client import cache
 from lab.images import image
-from tests.functional.helpers.images import selected_and
+from tests.functional.helpers.images import HOST, selected_and
 from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import seen_as_stopping, start_single
 from tests.functional.helpers.real_cluster import (
@@ -27,6 +29,8 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     wait_until,
 )
+from trials.ca import CertificateAuthority
+from trials.redis_server import RedisServer
 
 ID = "0123456789abcdef0123456789abcdef01234567"
 OTHER_ID = ID[::-1]
@@ -103,6 +107,53 @@ def test_file_that_sentinel_has_rewritten_is_understood(node: Node, name: str):
     view = node.sentinel.view()
     assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
     assert [each.host for each in view.replicas] == [REPLICA]
+
+
+def serve_tls(node: Node, ca: CertificateAuthority) -> None:
+    """Give Sentinel a certificate without host names, as the file resources may have."""
+    folder = f"{c.CONFIG_DIR}/served"
+    paths = ca.issue("any").write(node.host_path(folder))
+    cert, key, ca_file = (
+        f"{folder}/{Path(paths[name]).name}" for name in ("cert-file", "key-file", "ca-cert-file")
+    )
+    node.set(sentinel={"cert": cert, "key": key, "caFile": ca_file, "text": "files"})
+
+
+@pytest.mark.parametrize("is_trusted", [True, False], ids=["own CA", "another CA"])
+def test_sentinel_verifies_the_ca_of_redis_but_not_its_name(
+    new_node: Node, tmp_path: Path, is_trusted: bool
+):
+    ca = CertificateAuthority("own")
+    issued = (ca if is_trusted else CertificateAuthority("another")).issue("any")
+    options = ["--bind", HOST, "--tls-port", str(c.REDIS_PORT), "--tls-auth-clients", "no"]
+    for name, path in issued.write(tmp_path).items():
+        options += [f"--tls-{name}", str(path)]
+    new_node.write_sentinel_conf(HOST)
+    serve_tls(new_node, ca)
+    log = tmp_path / "primary.log"
+    with RedisServer(*options, "--loglevel", "verbose", "--logfile", str(log)) as primary:
+        primary.client.acl_setuser(
+            c.SENTINEL_USER, enabled=True, nopass=True, commands=["+@all"], channels=["*"]
+        )
+        new_node.start_sentinel(c.AGENT, "run-sentinel")
+        if is_trusted:
+            wait_until(lambda: primary.client.pubsub_channels(), "Sentinel has subscribed")
+        else:
+            wait_until(lambda: "unknown ca" in log.read_text(), "Sentinel refuses the certificate")
+            assert not primary.client.pubsub_channels()
+
+
+def test_sentinel_of_an_older_image_starts_from_the_file_written_with_tls(node: Node):
+    serve_tls(node, CertificateAuthority("own"))
+    node.start_sentinel(c.AGENT, "run-sentinel")
+    login = {"username": c.OPERATOR_USER, "password": ACCESS.password}
+    with redis.Redis(node.host, c.SENTINEL_PORT, ssl=True, ssl_cert_reqs="none", **login) as tls:
+        tls.execute_command("SENTINEL", "FLUSHCONFIG")
+    assert "tls-port" in node.host_path(c.SENTINEL_CONF).read_text()
+    node.kill("sentinel")
+    node.write_files()
+    start(node, str(server_image.root(server_image.STAND_IN)))
+    assert node.sentinel.view().config_epoch == 7
 
 
 def test_file_outside_the_volume_exists_only_while_sentinel_uses_it(node: Node):

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,7 +37,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	if !status.OfSentinel.Update(func(s *status.Sentinel) { notifiesCharm, s.Serves = s.Serves != "", c.Sentinel.Text }) {
 		return errors.New("the certificate of Sentinel cannot be recorded")
 	}
-	sentinel, err := launch(c, startFailoverTimer(ctx, c), conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
+	sentinel, err := launch(c, startFailoverTimer(ctx, c), conf, slices.Concat([]string{"--sentinel"}, hostnameOption(c), sentinelOptions(c))...)
 	if err != nil {
 		reportFailedStart(err.Error())
 		return err
@@ -95,6 +96,23 @@ func hasHostsEntries(c *config.Cluster) bool {
 		_, isKnown := hosts.Address(host)
 		return !isKnown
 	})
+}
+
+// hostnameOption returns the arguments of --sentinel that make it verify only a certificate's chain, as replication does. From
+// Redis 8.12 it would also require the pod's name, which a certificate from the file resources need not have.
+//
+// Other servers refuse to start with the option, so a trial run asks the server. Without a configuration file, Sentinel exits once
+// it has parsed its arguments, and quotes one that it refuses.
+func hostnameOption(c *config.Cluster) []string {
+	const name = "tls-verify-hostnames"
+	if c.Sentinel.Cert == "" {
+		return nil
+	}
+	output, _ := exec.Command(c.Server, "--sentinel", name, "no").CombinedOutput() // It always fails.
+	if strings.Contains(string(output), name) {
+		return nil
+	}
+	return []string{name, "no"}
 }
 
 func sentinelOptions(c *config.Cluster) []string {
