@@ -82,7 +82,7 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_itemcollected(item: pytest.Item) -> None:
     if _file(item).startswith(UNIT) and "deploy" in _fixtures(item):
         item.add_marker(pytest.mark.hooks)
-    if is_story(_file(item), is_long=item.get_closest_marker("long") is not None):
+    if is_story(item):
         item.add_marker(pytest.mark.story)
 
 
