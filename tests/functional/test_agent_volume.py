@@ -19,6 +19,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.parsers.options import PERSISTENCE
+from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     no_writes_lost,
@@ -551,6 +552,9 @@ def test_volumes_that_are_full_of_history_recover_one_at_a_time(form, size: int)
 def test_replica_does_not_use_up_its_full_volume_while_it_measures_the_data(form):
     cluster = form(2)
     client, replica = cluster.primary_node.client(), cluster.nodes[cluster.replicas[0]]
+    # Valkey sends its newer types only to a replica that has named its version.
+    client.set_response_callback("COMMAND", lambda reply: reply)
+    write_each_type(client)
     # After a request of megabytes, Redis can report so little data that no measurement is due.
     for number in range(60):
         client.set(str(number % 20), os.urandom(MIB // 4))

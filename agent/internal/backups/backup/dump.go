@@ -67,7 +67,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	before, _ := source.Info(ctx, node.DefaultSections) // The fetch reports an unreachable Redis.
 	progress := startProgress(before.DatasetMemory)
 	defer progress.end()
-	fetch := func(to io.Writer) error { return replication.Fetch(ctx, c, source, to, server.ValkeyVersion()) }
+	fetch := func(to io.Writer) error { return replication.Fetch(ctx, c, source, to) }
 	all, hint := io.MultiWriter(&begin, store, checkerInput, progress), ""
 	if os.Getenv("BACKUP_RETRY") == "" {
 		err = fetch(all)

@@ -14,28 +14,29 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/formats/resp"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/files"
 )
 
-// Fetch requests a full sync and writes the RDB file. valkeyVersion is the Valkey version that will load the file, or "" for
-// Redis. The error is io.ErrUnexpectedEOF if Redis closes the connection at any point after the request.
-func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, valkeyVersion string) error {
-	return fetch(ctx, c, from, to, config.DumpPort, valkeyVersion)
+// Fetch requests a full sync and writes the RDB file, in the format of the local server. The error is io.ErrUnexpectedEOF if
+// Redis closes the connection at any point after the request.
+func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer) error {
+	return fetch(ctx, c, from, to, config.DumpPort)
 }
 
 // Measure returns the size of an RDB file with the data of the local Redis, without storing it.
 func Measure(ctx context.Context, c *config.Cluster) (bytes int64, err error) {
 	var size files.Counter
-	err = fetch(ctx, c, node.LocalRedis(c), &size, config.MeasurePort, "")
+	err = fetch(ctx, c, node.LocalRedis(c), &size, config.MeasurePort)
 	return int64(size), err
 }
 
-func fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, port int, valkeyVersion string) error {
+func fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, port int) error {
 	// With rdb-only, Redis buffers no later writes for this connection.
 	s, err := open(ctx, from, c.Limits.SlowReplyTimeout, handshakeOptions{
-		user: c.User, password: c.Password, port: port, valkeyVersion: valkeyVersion,
+		user: c.User, password: c.Password, port: port, valkeyVersion: rdb.Server(c.Server).ValkeyVersion(),
 		options: []string{"capa", "eof", "rdb-only", "1"},
 	})
 	if err != nil {
