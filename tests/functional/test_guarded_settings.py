@@ -48,9 +48,12 @@ def test_every_setting_is_refused_or_reviewed(image: str):
     assert sorted(name for name in free if not REVIEWED.fullmatch(name)) == []
     # Some risky settings are accepted only if they are set to the server's default value.
     guarded = [n for n in defaults.keys() - free if is_accepted(f'{n} "{defaults[n]}"')]
-    assert sorted(guarded) == [
-        *["aof-load-corrupt-tail-max-size"]
-        * server_image.version(image).is_at_least(redis=(8, 4)),
+    of_newer_servers = defaults.keys() & {
+        *("aof-load-corrupt-tail-max-size", "forkless-policy"),
+        *("maxclients-reserved", "repl-compression"),
+    }
+    assert of_newer_servers <= set(guarded)
+    assert sorted(set(guarded) - of_newer_servers) == [
         "io-threads",
         "no-appendfsync-on-rewrite",
         "rdbcompression",

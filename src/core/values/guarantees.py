@@ -32,7 +32,7 @@ _GUARDED = {
         "it may lose writes",
         ("durable",),
         safe_versions=r"(7\.[024]|valkey 7\.2)\.\d+",
-        durable_versions=r"(8\.0|valkey (8\.1|9\.1))\.\d+",
+        durable_versions=r"(8\.0|valkey (8\.1|9\.[12]))\.\d+",
     ),
     "no-appendfsync-on-rewrite": Guarded(
         "no", "it suspends the fsync of persistence=durable", ("durable",)
@@ -49,6 +49,13 @@ _GUARDED = {
     "rdbcompression": Guarded(
         "yes", "the charm reads snapshots only with yes or no", harmless=("no", "lzf")
     ),
+    # A standby and a point-in-time restore replicate from the pod agent. Redis' default is 0.
+    "repl-compression": Guarded(
+        "no", "standbys and restores need an uncompressed stream", harmless=("0",)
+    ),
+    # A forkless full sync has its offset at the end, and the pod agent cannot end it as a fork.
+    "forkless-policy": Guarded("require-fork", "the charm supervises only snapshots that fork"),
+    "maxclients-reserved": Guarded("0", "it takes the connections that failovers need"),
 }
 
 UNKNOWN_VERSION = ""

@@ -24,8 +24,8 @@ from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest
 from workload import pod_files
 
 SAFE = ("7.0.15", "7.2.16", "7.4.1", "valkey 7.2.7")
-WAIT_FOR_FSYNC = ("8.0.2", "valkey 8.1.1", "valkey 9.1.2")
-UNSAFE = ("7.9.224", "8.8.0", "8.10.0", "17.2.0", "valkey 8.0.1", "valkey 9.2.0", "other 7.2.0")
+WAIT_FOR_FSYNC = ("8.0.2", "valkey 8.1.1", "valkey 9.1.2", "valkey 9.2.2")
+UNSAFE = ("7.9.224", "8.8.0", "8.10.0", "17.2.0", "valkey 8.0.1", "valkey 9.3.0", "other 7.2.0")
 DURABLE = "durable"
 OLD, NEW = "7.2.16", "8.8.0"
 
