@@ -180,11 +180,14 @@ def test_custom_user_may_connect_from_start_of_redis(server: RedisServer, image:
         assert needed <= {name for name, _ in allowed(started, USER)}
 
 
-def test_only_scan_shows_keys_or_channels_of_another_prefix(server: RedisServer):
+def test_only_scans_show_keys_or_channels_of_another_prefix(server: RedisServer):
     """``CLIENT TRACKING`` is the other exception; it reports later changes."""
     create(server, of_relation("shop:*"))
     admin, commands, showing = server.client, described_commands(server), set()
     admin.set("forum:key", "forum:value")
+    scans = commands.keys() & {"scan", "bless|scan"}
+    if "bless|scan" in scans:
+        raw(admin, "BLESS", "SET", "forum:key", "NO-EVICT")
     admin.function_load("#!lua name=forum\nredis.register_function('f', function() end)")
     with admin.pubsub() as listener:
         listener.subscribe("forum:news")
@@ -192,9 +195,9 @@ def test_only_scan_shows_keys_or_channels_of_another_prefix(server: RedisServer)
         assert listener.get_message(timeout=5) and listener.get_message(timeout=5)
         # Redis checks the keys that a command declares.
         for name in {name for name, _ in allowed(server, USER) if not commands[name][8]}:
-            for arguments in ((), ("*",), ("0",)):
+            for arguments in ((), ("*",), ("0",), ("0", "NO-EVICT")):
                 with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
                     with suppress(redis.ResponseError, redis.AuthenticationError):
                         if "forum" in str(raw(client, *name.split("|"), *arguments)):
                             showing.add(name)
-    assert showing == {"scan"}
+    assert showing == scans

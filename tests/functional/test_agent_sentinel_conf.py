@@ -14,8 +14,6 @@ import constants as c
 from core.acl_policy import acl
 from decisions.security.password_rotation import logins_in_conf
 from lab import server_image
-from lab.client import cache
-from lab.images import image
 from tests.functional.helpers.images import HOST, selected_and
 from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import seen_as_stopping, start_single
@@ -95,8 +93,8 @@ def test_sentinel_keeps_saved_state_but_resets_acl_users(node: Node):
     "name", selected_and(extended=("valkey-8.1", "valkey-9"), long=("redis-8.8",))
 )
 def test_file_that_sentinel_has_rewritten_is_understood(node: Node, name: str):
-    root = image(name, cache()).root
-    node.set(server=f"{name.partition('-')[0]}-server")
+    root = str(server_image.root(name))
+    node.set(server=f"{server_image.version(name).product.lower()}-server")
     password = "".join(filter(acl.PASSWORD_FORM.fullmatch, map(chr, range(128))))
     start(node, root)
     node.sentinel.set_option("auth-pass", password)

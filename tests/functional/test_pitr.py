@@ -42,6 +42,7 @@ from workload.backup_agent import Replay
 
 SEED = os.environ.get("PAIRS_SEED") or "1"
 LATER_MS = 4102444800_000
+ONE_MEMBER = ("MEMBERS", 1, "kept")
 OTHER_IMAGES = ("charmed-redis", "redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9")
 
 
@@ -88,6 +89,8 @@ def test_restore_reproduces_dataset_at_target_time(
     client = node.client()
     client.set_response_callback("COMMAND", lambda reply: reply)
     client.set("extended:base", 1, px=600_000)
+    has_expiring_members = server_image.version(name).is_at_least(redis=(8, 12))
+    client.sadd("members", "kept", "other")
     recording = Recording(node, store, image_root)
 
     # The original TTLs of these keys expire before the restore.
@@ -96,8 +99,12 @@ def test_restore_reproduces_dataset_at_target_time(
         batch.set("extended", 1, pxat=int(expiry_s * 1000)).incr("extended")
         batch.pexpireat("extended:base", int(expiry_s * 1000))
         batch.pexpireat("extended", LATER_MS).persist("extended:base")
+        if has_expiring_members:
+            batch.execute_command("SPEXPIREAT", "members", int(expiry_s * 1000), *ONE_MEMBER)
+            batch.execute_command("SPERSIST", "members", *ONE_MEMBER)
         batch.execute()
     reads = [*write_each_type(client), "GET extended", "GET extended:base", "MGET a b"]
+    reads.append("SMEMBERS members")
 
     def data() -> dict[str, object]:
         return {each: client.execute_command(*each.split()) for each in reads}

@@ -39,6 +39,23 @@ BY_COMMAND = {
         (f"HEXPIREAT hash:large {LATER} FIELDS 1 7", "HEXPIRETIME hash:large FIELDS 2 7 8"),
     ],
     "VADD": [("VADD vectors VALUES 2 1 0 east", "VEMB vectors east")],
+    "SEXPIREAT": [
+        (f"SEXPIREAT set {LATER} MEMBERS 1 a", "SEXPIRETIME set MEMBERS 2 a b"),
+        (f"SEXPIREAT set:large {LATER} MEMBERS 1 m7", "SEXPIRETIME set:large MEMBERS 2 m7 m8"),
+    ],
+    "ARSET": [("ARSET array 1000 a b", "ARGET array 1001")],
+    "HIMPORT": [
+        ("HIMPORT PREPARE fields a b", "PING"),
+        ("HIMPORT SET hash:template fields 1 2", "HGETALL hash:template"),
+    ],
+    "BITRANGEINTARRAY": [
+        ("CONFIG SET bitmap-default-roaring yes", "PING"),
+        ("SETBIT bits:roaring 1000000 1", "BITPOS bits:roaring 1"),
+        ("BITOP OR bits:union bits bits:roaring", "BITCOUNT bits:union"),
+        ("CONFIG SET bitmap-default-roaring no", "TYPE bits:roaring"),
+    ],
+    "BLESS": [("BLESS SET text NO-EVICT", "BLESS GET text")],
+    "PHSET": [("PHSET paths a/b FIELDS 1 c 1", "PHGETALL paths a/b")],
 }
 """Write and read pairs for optional types, keyed by the command that the server must support."""
 LIBRARY = "#!lua name=kept\nredis.register_function('answer', function() return 42 end)"
