@@ -334,6 +334,8 @@ class Cluster:
         program = f"exec {wire.CLI} -p {PORTS[kind]}"
         if self.access.ca:
             program += " --tls --cacert $(ls -t /etc/redis-k8s/tls/ca-*.pem | head -n 1)"
+            # From Redis 8.12, the certificate would have to name 127.0.0.1.
+            program += f" $({wire.CLI} --help 2>&1 | grep -om1 -e --no-verify-hostname)"
             program += " $(find /etc/redis-k8s/tls -name client.pem -printf '--cert %p --key %p')"
         # Authenticate through stdin, to keep the password out of argv.
         user = user or (self.access.redis_user if kind == "redis" else "default")
