@@ -23,18 +23,18 @@ _PATHS = {
 }
 """A file belongs to the first group whose pattern is found in its path."""
 GROUPS = tuple(_PATHS)
-_STORIES = r"^tests/(functional|lab)/[^:]*(memory|volume|handover|tls|test_operations)"
-"""The files whose tests are stories if ``make test`` runs them."""
-_SLOW_STORIES = (
-    r"full_memory\.py|agent_volume\.py|full_volumes\.py::.*(replaced|resumes).*\[fast\]"
-)
-"""The stories among the ``extended`` and ``long`` tests; few enough for about six minutes."""
+_STORIES = {
+    "long": r"full_memory\.py|full_volumes\.py::.*(replaced|resumes).*\[fast\]",
+    "extended": r"full_memory\.py|agent_volume\.py",
+    "": r"^tests/(functional|lab)/[^:]*(memory|volume|handover|tls|test_operations)",
+}
+"""A pattern for the IDs of the stories at each level; few enough for about six minutes."""
 
 
 def is_story(item: pytest.Item) -> bool:
     """Return whether ``make stories`` runs a test: full memory and volumes, handovers and TLS."""
-    is_slow = any(item.get_closest_marker(name) for name in ("extended", "long"))
-    return bool(re.search(_SLOW_STORIES if is_slow else _STORIES, item.nodeid))
+    level = next((name for name in _STORIES if item.get_closest_marker(name)), "")
+    return bool(re.search(_STORIES[level], item.nodeid))
 
 
 def group_of(file: str) -> str:
