@@ -23,7 +23,7 @@ from core.values.failover_quorum import Activation
 AppData = Callable[[str], str]
 """Returns a value of the peer application databag; empty if it has none."""
 
-OLDEST_PEER = 8
+OLDEST_PEER = 9
 """The oldest version whose units can run beside this one."""
 _CHECKED_OPTIONS_KEY = "options"
 """Formats 3 to 8 have the options with a validator here, and only from 6 on ``OPTIONS_KEY``."""

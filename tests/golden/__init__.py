@@ -7,7 +7,17 @@ import tarfile
 from pathlib import Path
 
 HERE = Path(__file__).parent
-RELEASES = ("2635fe8", "07fed81", "328af6a", "210abee", "b74b3d3", "edbb934", "a0010b2", "c2c5acb")
+RELEASES = (
+    "2635fe8",
+    "07fed81",
+    "328af6a",
+    "210abee",
+    "b74b3d3",
+    "edbb934",
+    "a0010b2",
+    "c2c5acb",
+    "76a27f3",
+)
 """The commit of each version, from 1 on. It names the directory of that version's records."""
 PREVIOUS = RELEASES[-1]
 """The only version that runs beside this one, in a refresh or a rollback."""

@@ -221,7 +221,6 @@ def test_old_and_new_agents_fail_over_together_and_roll_back(has_quorum: bool, t
             wait_until_healthy()
             cluster.until(lambda unit=primary: differs(cluster.recorded_primary(), unit))
             cluster.model.elect(UNITS[1])
-            # The two old Sentinels do not wait for a busy primary, and are a majority.
             cluster.model.freeze(primary, "redis")
             cluster.until(
                 lambda unit=primary: ["no failover"] * (cluster.recorded_primary() == unit)

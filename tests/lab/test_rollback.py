@@ -79,29 +79,29 @@ def test_two_units_refresh_and_roll_back_under_writes(tmp_path: Path, first_prim
         cluster.form(2)
         cluster.model.trust(APP)
 
-        def other_priority(wanted: int) -> list[str]:
+        def eligible_replica() -> list[str]:
             lines = cluster.ask(cluster.replicas()[0], "redis", "CONFIG GET replica-priority")
-            return [] if lines[1:] == [str(wanted)] else lines
+            return [] if lines[1:] == [str(c.NOT_ELIGIBLE)] else lines
 
-        for charm, priority in ((ROOT, c.NOT_ELIGIBLE), (released, c.ELIGIBLE)):
+        for charm in (ROOT, released):
             if cluster.primary() != first_primary:
                 cluster.switch_to(first_primary)
             cluster.settle()
             refresh_under_writes(cluster, charm)
             assert cluster.primary() == UNITS[1], "the last pod has handed over"
-            cluster.until(lambda priority=priority: other_priority(priority))
+            cluster.until(eligible_replica)
 
 
-def test_election_starts_after_refresh_and_ends_with_rollback(tmp_path: Path):
+def test_failover_quorum_stays_in_effect_through_refresh_and_rollback(tmp_path: Path):
     released = unpack_previous(tmp_path)
     with Cluster("back-default", tmp_path, charm=released) as cluster:
         cluster.form(len(UNITS))
         cluster.model.trust(APP)
         cluster.model.elect(UNITS[2])
-        refresh_under_writes(cluster, ROOT)
         quorum.wait_until_in_effect(cluster)
-        refresh_under_writes(cluster, released)
-        assert "failover-quorum" not in cluster.run("status")
+        for charm in (ROOT, released):
+            refresh_under_writes(cluster, charm)
+            quorum.wait_until_in_effect(cluster)
 
 
 def test_standby_replicates_through_refresh_and_is_promoted(tmp_path: Path):

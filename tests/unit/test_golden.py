@@ -16,6 +16,7 @@ import yaml
 from ops import testing
 
 import constants as c
+from core import migrations
 from core.acl_policy.acl import passwords_in
 from loop import kubernetes
 from tests.golden import RELEASES
@@ -327,7 +328,8 @@ def test_refresh_keeps_result_of_restore_test(release: str, juju: Juju):
     peers = yaml.safe_load((RESTORE_TESTS[release] / "peers.yaml").read_text())
     stored = {key: peers[key] for key in ("last-restore-test", "restore-tests-since")}
     juju.app_data |= stored
-    juju.config["backup-verify-schedule"] = json.loads(peers["options"])["backup-verify-schedule"]
+    options = migrations.options(lambda key: peers.get(key, ""))
+    juju.config["backup-verify-schedule"] = options["backup-verify-schedule"]
     juju.update_status(0)
     assert stored.items() <= juju.app_data.items()
     result, shown = (

@@ -32,14 +32,14 @@ def test_each_release_has_records_and_only_the_latest_its_source():
 @pytest.mark.parametrize("release", RELEASES)
 def test_refreshed_unit_names_peers_before_the_latest_release(release: str):
     recorded = recorded_peer_data(release).get(c.CHARM_KEY, "")
-    rollout = RolloutView("9+new", recorded, {H2: "9+new"})
+    rollout = RolloutView("10+new", recorded, {H2: "10+new"})
     state = replace(at_rest(host=H2), initialised=True, rollout=rollout)
-    text = f"A charm older than version 8 runs on {APP}/0, {APP}/1: refresh to version 8 first"
+    text = f"A charm older than version 9 runs on {APP}/0, {APP}/1: refresh to version 9 first"
     assert upgrade.old_peers_status(state) == (None if release == PREVIOUS else text)
 
 
 def test_previous_charm_and_first_deployment_are_not_too_old():
-    state = replace(at_rest(host=H0), initialised=True, rollout=RolloutView("9+new"))
+    state = replace(at_rest(host=H0), initialised=True, rollout=RolloutView("10+new"))
     assert upgrade.old_peers_status(state)
     assert upgrade.old_peers_status(state.with_passwords(are_in_databag=True)) is None
     assert upgrade.old_peers_status(replace(state, initialised=False)) is None

@@ -263,8 +263,8 @@ UNIT: Table = {}
 """Statuses of the unit."""
 UNIT["blocked"] = [
     (
-        "A charm older than version 8 runs on redis-k8s/1: refresh to version 8 first",
-        replace(at_rest(2), rollout=RolloutView("9+new", "7+old", {H0: "9+new"})),
+        "A charm older than version 9 runs on redis-k8s/1: refresh to version 9 first",
+        replace(at_rest(2), rollout=RolloutView("10+new", "8+old", {H0: "10+new"})),
     ),
     (BAD_CONF, replace(at_rest(), setup=SetupView(None, problem=BAD_CONF))),
     (

@@ -1,0 +1,124 @@
+config:
+  system-users: secret:secret00000000000001
+databags:
+  redis-peers:0:
+    redis-k8s:
+      all-options: '{"applications-without-password": "", "applications-without-tls": "", "backup-key": "", "backup-retention": "", "backup-schedule": "", "backup-verify-schedule": "", "certificate-extra-sans": "", "client-output-buffer-limit-pubsub": "33554432 8388608 60", "continuous-backup": "false", "cpu": "", "databases": "16", "down-after": "2000", "enable-tls": "false", "expose-external": "false", "expose-replicas": "true", "failover-quorum": "true", "loadbalancer-extra-annotations": "", "loadbalancer-primary-annotations": "", "loadbalancer-replicas-annotations": "", "maxclients": "10000", "maxmemory": "60%", "maxmemory-policy": "noeviction", "memory": "", "metrics-keys": "", "notify-keyspace-events": "", "pause-after-unit-refresh": "none", "persistence": "fast", "primary-name": "", "replicate-from": "", "slowlog-log-slower-than": "10000", "start-empty": "false", "system-users": "secret:secret00000000000001", "tcp-keepalive": "300", "timeout": "0", "tls-auth-clients": "false", "tls-client-ca": "", "users": "", "volume-size": ""}'
+      charm: 9+49c725bfb78f
+      credentials-serial: '4'
+      first-units: redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local
+      initialised: 'true'
+      leader-host: redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local
+      one-name: redis-k8s.demo.svc.cluster.local
+      units: redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local
+    redis-k8s/0:
+      credentials-serial: '4'
+resources: {}
+secrets:
+  secret:secret00000000000001:
+    content:
+      default: chosen-for-default
+      operator: chosen-for-operator
+      replication: chosen-for-replication
+    owner: the user
+  secret:secret00000000000002:
+    content:
+      exporter-password: the-exporter-password
+      next: '{}'
+      operator-password: 656aa28f61d6c4572496db6787977657dd4bd7b515dd22454d17f74f31a6952c
+      peers-password: the-peers-password
+      previous: '{}'
+      redis-password: chosen-for-default
+      replication-password: 99ee1e01d92acf6788e644de21852631bb690aefa2f89e941b353047c30486d4
+      seal: the-seal
+      sentinel-password: the-sentinel-password
+      serial: '4'
+      watcher-password: the-watcher-password
+    grants: {}
+    label: credentials
+    owner: redis-k8s
+settings:
+  redis.conf: |-
+    bind * -::*
+    port 6379
+    protected-mode no
+    dir /var/lib/redis
+    daemonize no
+    aclfile /etc/redis-k8s/users.acl
+    masteruser replication
+    masterauth 99ee1e01d92acf6788e644de21852631bb690aefa2f89e941b353047c30486d4
+    replica-announce-ip redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local
+    replica-announce-port 6379
+    replica-serve-stale-data yes
+    repl-diskless-sync yes
+    repl-diskless-sync-delay 0
+    replica-lazy-flush yes
+    repl-ping-replica-period 1
+    repl-timeout 20
+    min-replicas-to-write 0
+    min-replicas-max-lag 2
+    databases 16
+    appendonly yes
+    appendfsync no
+    aof-use-rdb-preamble yes
+    latency-monitor-threshold 500
+    crash-memcheck-enabled no
+    lazyfree-lazy-eviction yes
+    lazyfree-lazy-expire yes
+    lazyfree-lazy-server-del yes
+    lazyfree-lazy-user-del yes
+    lazyfree-lazy-user-flush yes
+    save ""
+    maxmemory-policy noeviction
+    maxclients 11000
+    notify-keyspace-events ""
+    client-output-buffer-limit pubsub 33554432 8388608 60
+    timeout 0
+    tcp-keepalive 300
+    slowlog-log-slower-than 10000
+    appendfsync no
+  users.acl: |-
+    user default on #2974d0765160f629c21591d7e97f3e26984fe6170b4005761ad8882bb2bb0f77 ~* &* +@all
+    user operator on #18dbe69cb87d8085e875a1bf56935386aab40f9fecc3f8d4ad5f8be6a91132d7 ~* &* +@all
+    user replication on #7ef3d0a0d6c39081db154efeab9db8a27abc11cc701ee8d21250dbfd19ce9d8f resetchannels -@all +psync +replconf +ping
+    user sentinel on #c0820b137be5444aec8a7f3f470e15431a58445e2be67cea9aa1e84ba4ef528e resetchannels &__sentinel__:hello -@all +multi +exec +slaveof +replicaof +failover +ping +subscribe +config|rewrite +publish +info +client|setname +client|kill +script|kill
+    user exporter on #a3d4908062cfe81a79d11950464d5df640dbe88e4f88548a02f0063f0c2438c3 resetchannels -@all +ping +info +client|setname +latency|latest +latency|histogram +slowlog|len +cluster|info +command|count +dbsize
+statuses:
+  redis-k8s: 'active: '
+  redis-k8s/0: 'active: '
+volumes:
+  redis-k8s/0:
+    appendonlydir/appendonly.aof.N.base.rdb: ''
+    appendonlydir/appendonly.aof.N.incr.aof: ''
+    appendonlydir/appendonly.aof.manifest: ''
+    reserve: ''
+    sentinel/owner: '00000000000000000000000000000001'
+    sentinel/sentinel.conf: |-
+      port 26379
+      protected-mode no
+      dir "/var/lib/redis/sentinel"
+      daemonize no
+      maxclients 11000
+      user default on sanitize-payload #cf8ef175882631bbc30d961ffbbdd9c810cc571892e9513a7d696b9553a79bcf ~* &* +@all
+      user exporter on #a3d4908062cfe81a79d11950464d5df640dbe88e4f88548a02f0063f0c2438c3 resetchannels -@all +client|setname +info +ping +sentinel|ckquorum +sentinel|masters +sentinel|replicas +sentinel|sentinels +sentinel|slaves
+      user operator on sanitize-payload #18dbe69cb87d8085e875a1bf56935386aab40f9fecc3f8d4ad5f8be6a91132d7 ~* &* +@all
+      user peers on #bba8a46a3469039ae1b0ddca5d3d7c7088ac3fa387f8ed7e71cd04cb262a5395 resetchannels &__sentinel__:hello -@all +@fast +client|setname +sentinel|is-master-down-by-addr -hello -role
+      sentinel sentinel-user peers
+      sentinel sentinel-pass the-peers-password
+      sentinel resolve-hostnames yes
+      sentinel announce-hostnames yes
+      sentinel announce-ip "redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local"
+      sentinel announce-port 26379
+      sentinel monitor redis-k8s redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local 6379 1
+      sentinel down-after-milliseconds redis-k8s 2000
+      sentinel failover-timeout redis-k8s 4000
+      sentinel parallel-syncs redis-k8s 9
+      sentinel auth-user redis-k8s sentinel
+      sentinel auth-pass redis-k8s the-watcher-password
+      sentinel client-reconfig-script redis-k8s /opt/redis-k8s/pod-agent
+      sentinel notification-script redis-k8s /opt/redis-k8s/pod-agent
+      latency-tracking-info-percentiles 50 99 99.9
+      sentinel myid 0000000000000000000000000000000000000001
+      sentinel config-epoch redis-k8s 0
+      sentinel leader-epoch redis-k8s 0
+      sentinel current-epoch 0
