@@ -269,7 +269,9 @@ def why_primary_is_down(
     if not fit and primary not in state.redis and awaits_volume(state, primary):
         status = messages.PRIMARY_ALONE.format(unit=unit)
         has_choice = any(not each.down and state.is_unit(each.host) for each in replicas)
-        return messages.OR_FORCE_FAILOVER.format(status=status) if has_choice else status
+        # The action refuses until each Sentinel that answers has the primary down.
+        can_force = has_choice and down_ms(state)
+        return messages.OR_FORCE_FAILOVER.format(status=status) if can_force else status
     if not fit and state.queried_all and lacks_room_to_replace(state, primary):
         return messages.PRIMARY_DOWN_NO_ROOM.format(unit=unit)
     return (messages.PRIMARY_DOWN if fit else messages.PRIMARY_ALONE).format(unit=unit)

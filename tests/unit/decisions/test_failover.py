@@ -79,6 +79,12 @@ def test_ineligible_replica_is_not_promoted_while_volume_of_primary_may_return(s
         assert forced_failover.lost_primary(each) == H0
 
 
+def test_force_failover_is_not_advised_before_sentinels_have_the_primary_down():
+    state = all_sentinels(by_default(), primary_down_ms=0, reaches_primary=False)
+    assert forced_failover.lost_primary(state) is None
+    assert next(app_statuses(state)).message.endswith("waiting for it to come back")
+
+
 @pytest.mark.parametrize("size", [2, 3])
 def test_ineligible_replica_is_promoted_if_no_volume_can_return(size: int):
     state = by_default(size)
