@@ -370,6 +370,9 @@ STALE_UNITS = "Sentinel of {unit} has stale entries for {others}"
 NOT_DISCOVERED = "Sentinel of {unit} has not discovered {others}"
 OTHER_QUORUM = "Sentinel of {unit} has quorum {quorum}, expected {needed}"
 LEAVING_WAITS = "Removing unit: {reason}"
+DEPARTING_PRIMARY_FAILS = (
+    "Primary rejects writes until {unit}, which is being removed, has handed over: see its status"
+)
 
 # Maintenance: an operation is in progress, and none of the above applies.
 
@@ -608,6 +611,7 @@ WHY_NOT_SERVING = "Redis is not ready yet"
 WHY_NO_WRITES = "the primary rejects writes"
 WHY_NOT_COMPLETE = "Sentinel has not discovered all units yet"
 WHY_SILENT_PRIMARY = "the Redis of this unit is the primary and does not answer"
+WHY_HANDOVER_FAILS = "the handover fails: {reason}"
 WHY_NO_SUCCESSOR = "no remaining unit is the primary yet"
 WHY_STILL_FAILS_OVER = "the Sentinel of this unit is still running a failover"
 WHY_NO_MAJORITY = "the Sentinels have no majority"

@@ -236,9 +236,12 @@ class HookDriver:
         """Execute the steps; return False once this unit has shut down."""
 
         def failed(step: Step, error: AdapterError) -> None:
-            logger.warning("%s failed: %s", type(step).__name__, error)
             if isinstance(step, Handover | SentinelFailover):
-                self._hook.failed_handover = FailedHandover(state.agreed_primary, str(error))
+                failure = FailedHandover(state.agreed_primary, str(error))
+                if failure == self._hook.failed_handover:
+                    return  # A departing unit keeps trying, and has logged this cause.
+                self._hook.failed_handover = failure
+            logger.warning("%s failed: %s", type(step).__name__, error)
             if isinstance(error, RefusedError) and isinstance(step, SetRedis):
                 if error.refusal is ErrorKind.OTHER:
                     self._hook.refused = redis_config.refusal_status(step, error)
@@ -260,10 +263,13 @@ class HookDriver:
         Juju has no timeout for this hook. Reread goal-state, because more units, or even all of
         them, may have been removed during the wait.
         """
+        hook = self._hook
+        if hook.failed_handover and hook.first_state and not reasons:
+            cause = hook.first_state.with_unit_names(hook.failed_handover.cause)
+            reasons = (messages.WHY_HANDOVER_FAILS.format(reason=cause),)
         if reasons != self._logged_reasons:
             logger.info("This unit may not leave yet: %s", "; ".join(reasons))
             self._logged_reasons = reasons
-        hook = self._hook
         try:
             hook.model.unit.status = status.waiting_to_leave(reasons)
             hook.units = planned_units()

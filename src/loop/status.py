@@ -290,7 +290,11 @@ def _of_failing_primary(text: Text) -> Text:
 
     def applied(state: ClusterState) -> tuple[str, ...]:
         primary = health.failing_primary(state)
-        return parts_of(text, replace(state, host=primary)) if primary else ()
+        parts = parts_of(text, replace(state, host=primary)) if primary else ()
+        if parts and primary not in state.planned:
+            # The remedies are options, which do not reach a unit in its last hook.
+            return (messages.DEPARTING_PRIMARY_FAILS.format(unit=state.unit(primary)),)
+        return parts
 
     return applied
 
@@ -424,9 +428,7 @@ COMMON = (
 )
 """Status rules shared by units and the application."""
 
-UNIT_FAULTS = (
-    Rule(ops.BlockedStatus, shortages.unstored_deletes_status),
-    Rule(ops.BlockedStatus, disk_space.full),
+SERVER_FAULTS = (
     Rule(ops.BlockedStatus, recovery.unusable),
     # These rules precede the login errors: if Redis cannot start, such an error may come from
     # another Redis that occupies its port.
@@ -434,13 +436,15 @@ UNIT_FAULTS = (
     Rule(ops.BlockedStatus, _sentinel_exits),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.SENTINEL)),
-    Rule(ops.BlockedStatus, shortages.memory_status),
-    Rule(ops.BlockedStatus, recovery.aof_write_status),
 )
 UNIT_RULES = Rules(
     problems=(
         *COMMON,
-        *UNIT_FAULTS,
+        Rule(ops.BlockedStatus, shortages.unstored_deletes_status),
+        Rule(ops.BlockedStatus, disk_space.full),
+        *SERVER_FAULTS,
+        Rule(ops.BlockedStatus, shortages.memory_status),
+        Rule(ops.BlockedStatus, recovery.aof_write_status),
         Rule(ops.BlockedStatus, foreign_data.unit_status),
         Rule(ops.BlockedStatus, upgrade.old_peers_status),
         Rule(ops.BlockedStatus, password_rotation.manual_change_status),
@@ -498,14 +502,17 @@ UNIT_RULES = Rules(
 )
 LEAVING_UNIT_RULES = Rules(
     problems=(
-        *UNIT_FAULTS,
+        *SERVER_FAULTS,
         *COMMON,
         Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, _leaving_waits),
     ),
     otherwise=(Rule(ops.MaintenanceStatus, lambda _: messages.LEAVING),),
 )
-"""Status rules of a departing unit, for which an incomplete topology is expected."""
+"""Status rules of a departing unit, for which an incomplete topology is expected.
+
+Its handover ends a shortage of memory or disk space, and no option reaches it in its last hook.
+"""
 STOPPING_UNIT_RULES = Rules((Rule(ops.MaintenanceStatus, lambda _: messages.STOPPING),))
 """Status rules of a unit whose pod is restarting: its containers stop while hooks still run."""
 NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))

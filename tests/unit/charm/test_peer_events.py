@@ -243,6 +243,24 @@ def test_departing_primary_waits_for_replica_to_sync(
     assert testing.WaitingStatus(f"Removing unit: {unfit}") in shown
 
 
+def test_departing_primary_says_in_its_last_hook_why_its_handover_fails(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    shown = []
+    waiting_to_leave = status.waiting_to_leave
+    monkeypatch.setattr(
+        status, "waiting_to_leave", lambda why: shown.append(waiting_to_leave(why)) or shown[-1]
+    )
+    juju.leader, juju.dying = 1, {0}
+    refuse(juju, "SENTINEL FAILOVER", "NOGOODSLAVE No suitable replica to promote")
+    call_later(juju, 30, lambda: juju.dying.update((1, 2)))
+    juju.stop(0)
+    assert shown[0].message.startswith("Removing unit: the handover fails: ")
+    assert "NOGOODSLAVE" in shown[0].message
+    logged = [line for line in juju.context(0).juju_log if "Handover failed" in line.message]
+    assert len(logged) == 1
+
+
 @pytest.mark.long
 def test_departing_primary_gives_up_after_timeout(deploy: Deploy):
     juju = departing_without_replica(deploy)

@@ -71,6 +71,21 @@ def test_shortage_that_the_primary_cannot_withdraw_is_ignored(shortage: str, max
     assert list(status.app_statuses(state)) == [ops.ActiveStatus()]
 
 
+@pytest.mark.parametrize(
+    ("shortage", "seen"),
+    [("memory", {"settings": LIMITED, "is_full": True}), ("volume", {"settings": FENCED})],
+)
+def test_no_option_is_advised_for_a_departing_primary(shortage: str, seen: dict):
+    changes = {"shortages": {H0: shortage}, "planned": LEADER.planned[1:], "leaving": (H0,)}
+    leader = with_primary(replace(LEADER, **changes), **seen)
+    departing = with_primary(replace(PRIMARY, **changes), **seen).with_volume(free_bytes=0)
+    assert next(status.app_statuses(leader)) == ops.BlockedStatus(
+        "Primary rejects writes until redis-k8s/0, which is being removed, has handed over: "
+        "see its status"
+    )
+    assert next(status.unit_statuses(departing)).message.startswith("Removing unit")
+
+
 def test_shortage_of_a_former_primary_is_ignored():
     state = replace(LEADER, shortages={H1: "memory"})
     assert [*status.app_statuses(state), *status.unit_statuses(state)] == [ops.ActiveStatus()] * 2

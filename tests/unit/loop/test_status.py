@@ -955,7 +955,7 @@ def test_app_status_matches_state(severity: str, text: str, state: ClusterState)
 def test_every_status_rule_is_displayed_in_some_test_case(
     rules: status.Rules, cases: list[ClusterState]
 ):
-    of_all = [*status.COMMON, *status.UNIT_FAULTS]
+    of_all = [*status.COMMON, *status.SERVER_FAULTS]
     for rule in (*rules.problems, *rules.otherwise):
         if rule in of_all and rules is not status.UNIT_RULES:
             continue
@@ -1142,12 +1142,12 @@ def test_removed_unit_does_not_wait_for_peer_relation(juju: Juju):
     assert after.app_status.message != messages.NO_PEERS
 
 
-def test_departing_unit_hides_waiting_statuses():
+def test_departing_unit_hides_waiting_statuses_and_shortages():
     leaving = frozenset({H1})
     gone = replace(REPLICA, leaving=leaving, redis={}, sentinels={})
     assert unit_status(gone) == ops.MaintenanceStatus("Removing unit")
     full = replace(REPLICA, leaving=leaving).with_volume(free_bytes=0)
-    assert unit_status(full).name == "blocked"
+    assert unit_status(full) == ops.MaintenanceStatus("Removing unit")
 
 
 @pytest.mark.parametrize("host", [H0, H1, H2])
