@@ -10,7 +10,7 @@ import pytest
 import constants as c
 from tests.fakes import Cluster
 from tests.functional.helpers import agent_binary
-from tests.functional.helpers.addresses import BLOCK, HOSTS
+from tests.functional.helpers.addresses import BLOCK, EXTERNAL_HOST, HOSTS
 from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (
     PRODUCTION,
@@ -191,3 +191,13 @@ def make_source() -> Iterator[SourceFactory]:
 @pytest.fixture
 def source_server(make_source: SourceFactory) -> RedisServer:
     return make_source("--databases", "32")
+
+
+@pytest.fixture
+def charm_source(tmp_path: Path) -> Iterator[Node]:
+    """The only unit of another application."""
+    other = RealCluster(tmp_path / "main", [EXTERNAL_HOST])
+    try:
+        yield start_single(other)
+    finally:
+        other.close()

@@ -7,7 +7,6 @@ import contextlib
 import re
 import threading
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from unittest.mock import ANY
 
 import pytest
@@ -18,12 +17,10 @@ import constants as c
 from core.acl_policy import acl
 from core.values.standby import Link, Source, SourceFence, StandbyPromotion
 from tests.functional.helpers.addresses import EXTERNAL_HOST
-from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (
     NO_RETRY,
     TIMEOUT_S,
     Node,
-    RealCluster,
     wait_until,
 )
 from tests.functional.helpers.source import (
@@ -312,16 +309,6 @@ def test_sentinel_error_is_reported_while_monitoring_old_source(
 
 
 # Sources deployed with this charm
-
-
-@pytest.fixture
-def charm_source(tmp_path: Path) -> Iterator[Node]:
-    """The only unit of another application."""
-    other = RealCluster(tmp_path / "main", [EXTERNAL_HOST])
-    try:
-        yield start_single(other)
-    finally:
-        other.close()
 
 
 @pytest.mark.extended

@@ -45,8 +45,10 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	starting := time.AfterFunc(sentinelStartTime, func() {
 		status.OfSentinel.Update(func(s *status.Sentinel) { s.HasFailed, s.Ended = false, "" })
 	})
+	timer := SentinelTimer{disconnected: make(poll.Signal, 1)}
+	go admitSentinel(ctx, c, timer.disconnected, sentinel.exited)
 	go func() {
-		for timer := new(SentinelTimer); sentinel.isRunning(); {
+		for sentinel.isRunning() {
 			time.Sleep(poll.Aligned(timer.Adjust(ctx, c.Reload())))
 		}
 	}()

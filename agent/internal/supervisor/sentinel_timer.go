@@ -15,6 +15,8 @@ import (
 
 // SentinelTimer owns the down-after-milliseconds of the local Sentinel; see control.TimerMS. The zero value is ready to use.
 type SentinelTimer struct {
+	disconnected poll.Signal // if not nil, it is sent whenever Sentinel is seen disconnected from the primary
+
 	busyHost  string // the primary for which the timer is extended, or ""
 	busySince time.Time
 	failures  errlog.Log
@@ -26,6 +28,8 @@ func (t *SentinelTimer) Adjust(ctx context.Context, c *config.Cluster) time.Dura
 	state, err := sentinel.State(ctx) // The control loop logs an unreachable Sentinel.
 	if err != nil {
 		return pause
+	} else if state.IsDisconnected() {
+		t.disconnected.Send()
 	}
 	primary, silentSince := node.RedisAt(c, state.Recorded), poll.Now().Add(-time.Duration(state.SilentMS)*time.Millisecond)
 	wantedMS := control.TimerMS(c, state, func() bool { return primary.IsBusy(ctx) })

@@ -78,7 +78,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 		NumOtherSentinels: primary.number("num-other-sentinels"),
 		NumReplicas:       primary.number("num-slaves"),
 	}
-	if s.SilentMS == 0 && slices.Contains(s.Flags, flagDisconnected) {
+	if s.SilentMS == 0 && s.IsDisconnected() {
 		s.SilentMS = s.PongAgeMS
 	}
 	if s.Quorum > config.ReadOnlyQuorum {
@@ -91,6 +91,9 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	}
 	return s, nil
 }
+
+// IsDisconnected reports whether this Sentinel lacks one of its two links to the primary: for commands, or for Pub/Sub.
+func (s Sentinel) IsDisconnected() bool { return slices.Contains(s.Flags, flagDisconnected) }
 
 // IsInTilt reports whether the INFO reply of a Sentinel reports TILT mode.
 func IsInTilt(info string) bool { return strings.Contains(info, "sentinel_tilt:1") }

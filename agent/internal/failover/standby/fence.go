@@ -101,17 +101,30 @@ func requestSelfFence(ctx context.Context, source remote) (fence, error) {
 	// The source cannot be told that a promotion has failed, so lift only returns an error. The operator has to make the source
 	// writable again.
 	raised.lift = func() error { return errors.New("the source may be read-only now; see its status") }
-	client := connect(source.source, source.address, source.source.User, source.source.Password)
-	defer files.CloseQuietly(client)
-	subscription := client.Subscribe(ctx, config.FenceChannel)
-	defer files.CloseQuietly(subscription)
-	// Read two messages: Redis's confirmation of SUBSCRIBE, then the reply of the source's agent.
-	for range 2 {
-		if _, err := subscription.ReceiveTimeout(ctx, selfFenceTimeout); err != nil {
-			return raised, fmt.Errorf("it has not confirmed that all its units are read-only; see its status: %w", errlog.RootCause(err))
-		}
+	ctx, cancel := context.WithTimeout(ctx, selfFenceTimeout)
+	defer cancel()
+	if err := awaitSelfFence(ctx, source); err != nil {
+		return raised, fmt.Errorf("it has not confirmed that all its units are read-only; see its status: %w", err)
 	}
 	return raised, nil
+}
+
+func awaitSelfFence(ctx context.Context, source remote) error {
+	connection, err := dial(ctx, source.source, source.address)
+	if err != nil {
+		return errlog.RootCause(err)
+	}
+	login := [][]string{{"AUTH", source.source.User, source.source.Password}}
+	subscription, err := node.OpenSubscription(ctx, connection, login, config.FenceChannel)
+	if err != nil {
+		return err
+	}
+	defer files.CloseQuietly(subscription)
+	defer context.AfterFunc(ctx, func() { files.CloseQuietly(subscription) })()
+	if _, err := subscription.Receive(); err != nil {
+		return cmp.Or(ctx.Err(), errlog.RootCause(err))
+	}
+	return nil
 }
 
 // fenceWithGuard blocks writes on the source by setting min-replicas-to-write too high to be met. If the returned error is a

@@ -1,4 +1,4 @@
-// Package resp encodes and parses RESP commands, for connections that cannot use a Redis client library.
+// Package resp encodes and parses RESP, for connections that cannot use a Redis client library.
 package resp
 
 import (
@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// ErrProtocol means that the input is not a valid RESP command.
+// ErrProtocol means that the input is not valid RESP.
 var ErrProtocol = errors.New("this is not the Redis protocol")
 
 // Encode encodes a command as a RESP array.
@@ -39,32 +39,37 @@ func ParseHeader(line []byte, kind byte) (int, error) {
 
 // ReadWords reads one command, limiting the number and size of its arguments. An empty line yields an empty command.
 func ReadWords(input *bufio.Reader, maxWords, maxBytes int) ([]string, error) {
-	header := func(kind byte, limit int) (int, error) {
-		line, err := input.ReadSlice('\n')
-		if err != nil {
-			return 0, err
-		}
-		number, err := ParseHeader(line, kind)
-		if number > limit {
-			return 0, ErrProtocol
-		}
-		return number, err
-	}
-	count, err := header('*', maxWords)
+	count, err := readHeader(input, '*', maxWords)
 	if err != nil {
 		return nil, err
 	}
 	words := make([]string, count)
 	for i := range words {
-		length, err := header('$', maxBytes)
-		if err != nil {
+		if words[i], err = readString(input, maxBytes); err != nil {
 			return nil, err
 		}
-		word := make([]byte, length+len("\r\n"))
-		if _, err := io.ReadFull(input, word); err != nil {
-			return nil, err
-		}
-		words[i] = string(word[:length])
 	}
 	return words, nil
+}
+
+func readHeader(input *bufio.Reader, kind byte, limit int) (int, error) {
+	line, err := input.ReadSlice('\n')
+	if err != nil {
+		return 0, err
+	}
+	number, err := ParseHeader(line, kind)
+	if number > limit {
+		return 0, ErrProtocol
+	}
+	return number, err
+}
+
+func readString(input *bufio.Reader, maxBytes int) (string, error) {
+	length, err := readHeader(input, '$', maxBytes)
+	if err != nil {
+		return "", err
+	}
+	word := make([]byte, length+len("\r\n"))
+	_, err = io.ReadFull(input, word)
+	return string(word[:length]), err
 }

@@ -38,18 +38,19 @@ func (s *subscription) set(ctx context.Context, c *config.Cluster, channels []st
 
 // listen returns when ctx is done or the connection ends, as at each change of role. The control loop logs an unreachable Redis.
 func (s *subscription) listen(ctx context.Context, c *config.Cluster, channels []string) {
-	client := node.Connect(node.LocalRedis(c).Server, c.Limits.ReplyTimeout, config.StoppingChannel)
-	defer files.CloseQuietly(client)
-	subscribed := client.Subscribe(ctx, channels...)
+	subscribed, err := node.LocalRedis(c).Listen(ctx, config.StoppingChannel, channels...)
+	if err != nil {
+		return
+	}
 	defer files.CloseQuietly(subscribed)
 	defer context.AfterFunc(ctx, func() { files.CloseQuietly(subscribed) })()
 	for {
-		message, err := subscribed.ReceiveMessage(ctx)
+		message, err := subscribed.Receive()
 		if err != nil {
 			return
 		}
 		// The controller waits for that time, so it must be short.
-		if ms, err := strconv.Atoi(message.Payload); err == nil && 0 <= ms && ms < 1000 {
+		if ms, err := strconv.Atoi(message); err == nil && 0 <= ms && ms < 1000 {
 			select {
 			case s.promotions <- time.Now().Add(time.Duration(ms) * time.Millisecond):
 			case <-time.After(poll.Long):

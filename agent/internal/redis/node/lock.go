@@ -5,12 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"pod-agent/internal/config"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
 
@@ -66,31 +63,6 @@ func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 		return isStopping || IsConnRefused(err)
 	})
 	return isStopping
-}
-
-// Subscribe subscribes to a channel under the given client name until release is called. An error means that Redis has not
-// confirmed the subscription yet. Call release even after an error, because the client keeps retrying in the background.
-func (r Redis) Subscribe(ctx context.Context, channel, name string) (release func(), err error) {
-	return Network.Subscribe(ctx, r.Server, channel, name)
-}
-
-func (tcp) Subscribe(ctx context.Context, s Server, channel, name string) (release func(), err error) {
-	client := Connect(s, s.ReplyTimeout(), name)
-	subscription := client.Subscribe(ctx, channel)
-	ctx, cancel := context.WithTimeout(ctx, s.ReplyTimeout())
-	defer cancel()
-	if _, err = subscription.Receive(ctx); err != nil {
-		err = s.wrapError(Command{"SUBSCRIBE", channel}, err)
-	}
-	// While the channel is being read, go-redis resubscribes after every disconnect.
-	go func() {
-		for range subscription.Channel(redis.WithChannelHealthCheckInterval(pingInterval)) {
-		}
-	}()
-	return func() {
-		files.CloseQuietly(subscription)
-		files.CloseQuietly(client)
-	}, err
 }
 
 // LockHolders counts the clients that hold the handover lock on this Redis. A client is not counted if its name equals the except

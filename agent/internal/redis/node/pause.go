@@ -98,16 +98,19 @@ func (r Redis) Resume(ctx context.Context) error {
 // PFCOUNT counts as a write but changes nothing. It waits behind the clients that the previous pause has blocked, so a pause is
 // never extended, and the PING of a Sentinel is answered in time. Redis keeps the later end of two pauses, and nothing here
 // unpauses, so a handover's pause is safe.
-func SlowWrites(ctx context.Context, c *config.Cluster, local *topology.Info) error {
-	primary := LocalRedis(c)
-	if !local.IsMaster() {
-		if !c.IsUnit(local.PrimaryHost) {
-			return fmt.Errorf("they come from %s, which is not a unit", local.PrimaryHost)
-		}
-		primary = RedisAt(c, local.PrimaryHost)
-	}
-	length := min(c.Pause()/4, 250*time.Millisecond)
-	err := primary.Do(ctx, Command{"PFCOUNT", config.ProbeKey}, Command{"CLIENT", "PAUSE", length.Milliseconds(), "WRITE"})
+func (r Redis) SlowWrites(ctx context.Context) error {
+	length := min(r.cluster.Pause()/4, 250*time.Millisecond)
+	err := r.Do(ctx, Command{"PFCOUNT", config.ProbeKey}, Command{"CLIENT", "PAUSE", length.Milliseconds(), "WRITE"})
 	time.Sleep(length * 3 / 4)
 	return err
+}
+
+// SlowWrites is Redis.SlowWrites for the server whose writes reach the local one.
+func SlowWrites(ctx context.Context, c *config.Cluster, local *topology.Info) error {
+	if local.IsMaster() {
+		return LocalRedis(c).SlowWrites(ctx)
+	} else if !c.IsUnit(local.PrimaryHost) {
+		return fmt.Errorf("they come from %s, which is not a unit", local.PrimaryHost)
+	}
+	return RedisAt(c, local.PrimaryHost).SlowWrites(ctx)
 }
