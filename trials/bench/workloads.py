@@ -72,7 +72,7 @@ class Deployment(LargeCluster):
     """The application for a workload. Each operation returns when its own work is done."""
 
     def __init__(self, workload: Workload, charm: Path, config: Mapping[str, int]):
-        super().__init__("workloads", workload.keys, "")
+        super().__init__("workloads", workload.keys)
         self.charm, self.workload = charm, workload
         self.config = {"maxmemory-policy": workload.policy, **config}
         self.settings |= {"memory_mb": workload.memory_mb, "storage_mb": 4 * workload.memory_mb}
