@@ -8,6 +8,7 @@ import os
 import pytest
 
 from lab import images, server_image
+from trials.server_image import command, describe
 
 WITHOUT_LAB_IMAGE = ("tests/unit/", "tests/integration/")
 
@@ -17,6 +18,7 @@ def pytest_configure() -> None:
     if os.environ.get(server_image.VARIABLE):
         try:
             server_image.pin()
+            command()
         except images.ImageError as e:
             raise pytest.UsageError(str(e)) from e
 
@@ -24,4 +26,4 @@ def pytest_configure() -> None:
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     reports = (*terminalreporter.getreports("passed"), *terminalreporter.getreports("failed"))
     if any(not report.nodeid.startswith(WITHOUT_LAB_IMAGE) for report in reports):
-        terminalreporter.write_line(f"server: {server_image.describe()}")
+        terminalreporter.write_line(f"server: {describe()}")

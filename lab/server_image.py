@@ -6,9 +6,7 @@ Each function that takes an image uses the selected one by default.
 import argparse
 import functools
 import os
-import re
-import subprocess
-from dataclasses import dataclass
+from collections.abc import Iterable
 from pathlib import Path
 
 from lab import images, oci
@@ -17,38 +15,34 @@ from lab.packing import read_meta
 from lab.programs import MissingProgram
 
 VARIABLE = "IMAGE"
-STAND_IN = "redis-7.0"
-"""The recipe that stands for the charm's default image if ``IMAGE`` is not set."""
 DEFAULT_REFERENCE = "upstream-source"
 """The value of ``IMAGE`` for the real image that this field of metadata.yaml names."""
-SUPPORTED = ("redis-7.0", "redis-7.2", "redis-8.0", "redis-8.8", "valkey-8.1", "valkey-9")
-"""The recipes of the servers on which the charm runs."""
-
-
-@dataclass(frozen=True)
-class Version:
-    """What a server says of itself, such as ``Redis`` and ``(7, 2, 11)``."""
-
-    product: str
-    number: tuple[int, ...]
-
-    def __str__(self) -> str:
-        return f"{self.product} {'.'.join(map(str, self.number))}"
-
-    def is_at_least(self, *, redis: tuple[int, ...] = (), valkey: tuple[int, ...] = ()) -> bool:
-        """Compare with the version given for this product; false if there is none."""
-        first = valkey if self.product == "Valkey" else redis
-        return bool(first) and self.number >= first
 
 
 def default_reference() -> str:
     """Return the charm's default image."""
-    return read_meta(ROOT).resources["redis-image"]["upstream-source"]
+    resources = read_meta(ROOT).resources.values()
+    (image,) = (each for each in resources if each.get("type") == "oci-image")
+    return image["upstream-source"]
+
+
+@functools.cache
+def stand_in() -> str:
+    """Return the recipe that stands for the charm's default image if ``IMAGE`` is not set."""
+    name = images.standing_for(default_reference())
+    if name is None:
+        raise images.ImageError(f"no recipe stands for the default image {default_reference()}")
+    return name
+
+
+def replaces(reference: str) -> bool:
+    """Return whether the selected image takes the place of this one in a deployment."""
+    return images.standing_for(reference) == stand_in()
 
 
 def selected() -> str:
     """Return ``IMAGE`` in the form of ``images.image``. A reference means the real image."""
-    given = os.environ.get(VARIABLE) or STAND_IN
+    given = os.environ.get(VARIABLE) or stand_in()
     if given in images.names() or given.startswith(oci.TRANSPORTS):
         return given
     if given == DEFAULT_REFERENCE:
@@ -70,7 +64,6 @@ def pin() -> None:
         os.environ[VARIABLE] = oci.pinned(image) if image.startswith(oci.TRANSPORTS) else image
     except (oci.FetchError, MissingProgram) as e:
         raise images.ImageError(f"image {image} could not be fetched: {e}") from e
-    command()
 
 
 def add_option(parser: argparse.ArgumentParser) -> None:
@@ -84,7 +77,7 @@ def add_option(parser: argparse.ArgumentParser) -> None:
 
 def for_resource(value: str) -> images.Image:
     """Return the image of an OCI resource; the selected one replaces the charm's default."""
-    return images.image(selected() if images.standing_for(value) == STAND_IN else value, cache())
+    return images.image(selected() if replaces(value) else value, cache())
 
 
 def root(image: str = "") -> Path:
@@ -97,7 +90,7 @@ def _root(image: str) -> Path:
     return Path(images.image(image, cache()).root)
 
 
-def command(program: str = "redis-server", image: str = "", mounted_at: str = "") -> list[str]:
+def command(program: str, image: str = "", mounted_at: str = "") -> list[str]:
     """Return the command that runs a program of an image outside a container.
 
     The image's own loader starts it, because the image's C library may be newer than the
@@ -107,12 +100,12 @@ def command(program: str = "redis-server", image: str = "", mounted_at: str = ""
         mounted_at: where the command will find the image's root, if not at ``root(image)``.
 
     Raises:
-        ImageError: the image lacks the program, or the GNU C library.
+        ImageError: the image lacks the program, or the GNU C library, or a link to either leads
+            out of the image.
     """
     top = root(image)
-    paths = (top / folder / program for folder in ("usr/local/bin", "usr/bin"))
-    path = next(filter(Path.exists, paths), None)
-    loader = next(top.glob("usr/lib/*-linux-gnu/ld-linux*"), None)
+    path = _first_inside(top, (top / folder / program for folder in ("usr/local/bin", "usr/bin")))
+    loader = _first_inside(top, top.glob("usr/lib/*-linux-gnu/ld-linux*"))
     if path is None or loader is None:
         lacking = "GNU C library" if path else program
         raise images.ImageError(f"image {image or selected()} has no {lacking}")
@@ -121,14 +114,13 @@ def command(program: str = "redis-server", image: str = "", mounted_at: str = ""
     return [str(loader), "--library-path", f"{loader.parent}:{base}/usr/local/lib", str(path)]
 
 
-def version(image: str = "") -> Version:
-    """Ask the server of an image for its version."""
-    output = subprocess.check_output([*command(image=image), "--version"], text=True)
-    number = re.findall(r" v=([\d.]+)", output)[0]
-    product = "Redis" if output.startswith("Redis") else "Valkey"
-    return Version(product, tuple(map(int, number.split("."))))
-
-
-def describe() -> str:
-    """Return the exact version of the selected server, and its image."""
-    return f"{version()} ({VARIABLE}={selected()})"
+def _first_inside(top: Path, paths: Iterable[Path]) -> Path | None:
+    """Return the first path that exists. Outside a container, an absolute link means the host."""
+    for path in paths:
+        if not (target := path.resolve()).is_relative_to(top.resolve()):
+            raise images.ImageError(
+                f"{path} leads out of its image, to {target}: make the link relative"
+            )
+        if path.exists():
+            return path
+    return None

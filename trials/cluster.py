@@ -17,6 +17,7 @@ from typing import Any
 from lab import LabError, LabTimeout, Model
 from lab.packing import read_meta
 from lab.waiting import WaitTimeout, wait_until_clear
+from trials import server_image
 from trials.ca import CertificateAuthority
 from trials.clients import topology, wire
 
@@ -141,7 +142,8 @@ class Cluster:
         self.close()
         self.model.destroy()
         with TemporaryDirectory() as folder:
-            config, given = self.config, {**self._images, **(resources or {})}
+            images = self._images or server_image.resources(self.charm)
+            config, given = self.config, {**images, **(resources or {})}
             if self._authority is not None:
                 config = {**config, "enable-tls": True}
                 given |= self._authority.issue("redis").write(Path(folder))

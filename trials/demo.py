@@ -20,10 +20,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from lab import server_image
 from lab.client import LabError, Model
 from lab.packing import read_meta
-from trials import object_store, pitr
+from trials import object_store, pitr, server_image
 from trials.clients import chart, checker, table, wire
 from trials.clients.writer import Write
 from trials.cluster import APP, HOLD_S, POLL_S, ROOT, TRIAL_ERRORS, Cluster, ClusterError

@@ -12,10 +12,9 @@ import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-from lab import server_image
 from lab.timeouts import scaled
 from lab.waiting import wait_until
-from trials import processes
+from trials import processes, server_image
 from trials.clients import raw, wire
 from trials.servers import START_LIMIT_S, ServerError
 

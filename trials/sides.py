@@ -13,10 +13,10 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from lab import Model, server_image
+from lab import Model
 from lab.network import CLIENTS
 from lab.waiting import wait_until_clear
-from trials import preload, servers
+from trials import preload, server_image, servers
 from trials.clients import checker, checksum, wire
 from trials.clients.checksum import Checksum
 from trials.clients.writer import WriterProcess

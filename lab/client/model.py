@@ -67,7 +67,7 @@ class Model(Kubectl, StatusQueries, Faults):
             resources: by resource name, a file path or an image. An image is a recipe name (see
                 ``lab.images``), a real image, a root file system directory, or ``/`` for the
                 host's root. It defaults to the recipe matching ``upstream-source``, else the
-                host's root. ``$IMAGE`` replaces the default Redis (see ``lab.server_image``).
+                host's root. ``$IMAGE`` replaces the default image (see ``lab.server_image``).
             settings: model-wide settings, see ``lab.model.Settings``.
             base: such as ``ubuntu@24.04``; selects the Python for packing and for the charm
                 container. Defaults to a packed charm's base, or to the lab's own interpreter.

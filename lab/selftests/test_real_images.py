@@ -17,6 +17,7 @@ from lab.selftests.helpers.probe import IDLE_S, PEBBLE, PROBE
 from lab.waiting import wait_until
 from trials import processes
 from trials.redis_server import RedisServer
+from trials.server_image import version
 
 pytestmark = pytest.mark.extended
 
@@ -57,7 +58,7 @@ def copy(image: str, target: str) -> str:
 def redis_image(tmp_path_factory: pytest.TempPathFactory) -> str:
     """The default stand-in, with layers that delete a file and give another back to root."""
     folder = tmp_path_factory.mktemp("oci")
-    image, root = new_image(folder), server_image.root(server_image.STAND_IN)
+    image, root = new_image(folder), server_image.root(server_image.stand_in())
     run("tar", "-c", "--owner=0", "--group=0", "-f", folder / "root.tar", "-C", root, ".")
     run("umoci", "raw", "add-layer", "--image", image, folder / "root.tar")
     passing = (images.Ownership(f"/data/{name}", 5, 5, 0o600) for name in ("deleted", "root"))
@@ -107,7 +108,7 @@ def test_redis_starts_from_archive(
     assert sorted(path.name for path in Path(found.root, "data").iterdir()) == ["kept", "root"]
     with RedisServer() as server:
         assert server.info("executable").startswith(found.root)
-        assert str(server_image.version()) == f"Redis {server.info('redis_version')}"
+        assert str(version()) == f"Redis {server.info('redis_version')}"
 
 
 def test_image_from_registry_replaces_default_image_in_pods(
@@ -153,7 +154,7 @@ def test_missing_real_image_gets_no_stand_in(
     registry: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     reference = f"{registry}/{server_image.default_reference()}"
-    assert images.standing_for(reference) == server_image.STAND_IN
+    assert images.standing_for(reference) == server_image.stand_in()
     for given in (reference, f"docker://{reference}", f"oci-archive:{tmp_path}/none.tar"):
         monkeypatch.setenv("IMAGE", given)
         with pytest.raises(images.ImageError, match="could not be fetched"):

@@ -20,7 +20,6 @@ import redis
 from msgspec.structs import astuple
 
 import constants as c
-from lab import server_image
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.images import selected_and
@@ -42,7 +41,7 @@ from tests.functional.helpers.real_cluster import (
     wait_until,
 )
 from tests.functional.helpers.restore import start_on_image
-from trials import processes
+from trials import processes, server_image
 from trials.ca import CertificateAuthority
 from workload import redis_node
 

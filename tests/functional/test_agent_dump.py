@@ -16,7 +16,6 @@ import pytest
 
 import constants as c
 from errors import DumpAbortedError
-from lab import server_image
 from tests.functional.helpers.pod_agent import (
     KEYS,
     ClusterFactory,
@@ -28,6 +27,7 @@ from tests.functional.helpers.pod_agent import (
 )
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from tests.functional.helpers.restore import fill_cluster
+from trials import server_image
 from workload.agent_commands import exchange_error
 
 pytestmark = pytest.mark.extended

@@ -15,7 +15,6 @@ from core.acl_policy import acl
 from core.acl_policy.commands import BUILT_IN
 from core.parsers import redis_conf
 from core.values.server_setup import Setting
-from lab import server_image
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.images import selected_and
@@ -23,6 +22,7 @@ from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import ACCESS, TIMEOUT_S, Node, wait_until
 from tests.functional.helpers.restore import BACKUP, run_restore, take_backup
+from trials import server_image
 from workload import node_users, preflight
 
 SEARCH, AUXILIARY = f"{c.CONFIG_DIR}/redisearch.so", f"{c.CONFIG_DIR}/auxiliary.so"

@@ -5,12 +5,12 @@
 
 import pytest
 
-from lab import server_image
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.images import FROM_CONDA, FROM_DEBIAN, selected_and
 from tests.functional.helpers.pod_agent import ClusterFactory
 from tests.functional.helpers.real_cluster import TIMEOUT_S, wait_until
 from tests.functional.helpers.restore import BACKUP, start_on_image, start_restore, take_backup
+from trials import server_image
 
 IMAGES = selected_and(extended=("charmed-redis", *FROM_DEBIAN), long=FROM_CONDA)
 

@@ -13,7 +13,6 @@ from msgspec.structs import replace
 import constants as c
 from core.acl_policy import acl
 from decisions.security.password_rotation import logins_in_conf
-from lab import server_image
 from tests.functional.helpers.images import HOST, selected_and
 from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import seen_as_stopping, start_single
@@ -27,6 +26,7 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     wait_until,
 )
+from trials import server_image
 from trials.ca import CertificateAuthority
 from trials.redis_server import RedisServer
 
@@ -150,7 +150,7 @@ def test_sentinel_of_an_older_image_starts_from_the_file_written_with_tls(node: 
     assert "tls-port" in node.host_path(c.SENTINEL_CONF).read_text()
     node.kill("sentinel")
     node.write_files()
-    start(node, str(server_image.root(server_image.STAND_IN)))
+    start(node, str(server_image.root(server_image.stand_in())))
     assert node.sentinel.view().config_epoch == 7
 
 

@@ -13,10 +13,10 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from lab import server_image
 from tests.functional.helpers.pair import Pair, RefusedError, UnequalError
 from tests.functional.helpers.pod_agent import ClusterFactory
 from tests.functional.helpers.source import promote
+from trials import server_image
 from trials.clients.operations import UNSAFE_ON_REDIS_8
 
 SEED = int(os.environ.get("PAIRS_SEED") or 1)

@@ -11,7 +11,6 @@ import redis
 import constants as c
 from core.acl_policy import acl
 from core.state import ClusterState
-from lab import server_image
 from redis_client import ask
 from tests.functional.helpers.client_commands import (
     REDIS_ALLOWED,
@@ -28,6 +27,7 @@ from tests.functional.helpers.images import (
     selected_and,
 )
 from tests.functional.helpers.real_cluster import CREDENTIALS, IMAGE
+from trials import server_image
 from trials.redis_server import RedisServer
 from workload import pod_files
 from workload.redis_node import RedisNode

@@ -21,7 +21,6 @@ import constants as c
 from backups.store import Store
 from core.parsers.timestamps import format_ms
 from errors import AdapterError
-from lab import server_image
 from lab.client import cache
 from lab.images import image
 from lab.timeouts import scaled
@@ -32,6 +31,7 @@ from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, wait_until
 from tests.functional.helpers.recording import Recording
 from tests.functional.helpers.restore import restore_header, start_on_image
+from trials import server_image
 from trials.clients import digest
 from trials.clients.operations import SHORT_TTL_MS
 from trials.clients.raw import Server

@@ -20,10 +20,10 @@ import pytest
 import redis
 
 import constants as c
-from lab import server_image
 from redis_client import ask, connect
 from tests.functional.helpers.images import ACCESS, ALL_IMAGES, HOST, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
+from trials import server_image
 
 pytestmark = pytest.mark.extended
 

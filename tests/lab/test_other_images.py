@@ -13,9 +13,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import images, server_image
+from lab import images
 from lab.client import cache
 from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
+from trials import server_image
 
 pytestmark = pytest.mark.extended
 

@@ -30,8 +30,8 @@ def test_documents_and_terraform_name_no_other_patch_of_default_series():
 
 
 def test_lab_builds_default_image_from_debian_packages():
-    assert images.standing_for(DEFAULT) == server_image.STAND_IN
-    assert images.recipe(server_image.STAND_IN).conda == ()
+    assert images.standing_for(DEFAULT) == server_image.stand_in() == "redis-7.0"
+    assert images.recipe(server_image.stand_in()).conda == ()
 
 
 def test_workflows_run_lab_on_real_default_image():

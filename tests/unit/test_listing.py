@@ -97,7 +97,7 @@ def test_workflow_runs_only_make_targets(workflow: Path):
     targets = " ".join(rules).split()
     steps = [step for job in read(workflow)["jobs"].values() for step in job.get("steps", [])]
     commands = [re.sub(r"\$\{\{.*?\}\}", "", step["run"]) for step in steps if "run" in step]
-    only_make = rf"(sudo \S+ )?make( ({'|'.join(targets)}))+( [A-Z_]+=[\w@/.]*)*"
+    only_make = rf"(sudo \S+ )?make( ({'|'.join(targets)}))+( [A-Z_]+=[\w@/.-]*)*"
     assert commands
     assert [command for command in commands if not re.fullmatch(only_make, command)] == []
 

@@ -17,7 +17,7 @@ from statistics import median
 
 from lab.model import HookRecord
 from lab.waiting import wait_until_clear
-from trials import object_store
+from trials import object_store, server_image
 from trials.bench import runner
 from trials.bench.hook_cost import update_status
 from trials.bench.inputs import INPUTS
@@ -150,7 +150,8 @@ def _measure_all(bench: Bench, cluster: Cluster, options: Namespace, folder: Pat
     config = SIZES if options.sized else {}
 
     def deploy(_: Cluster) -> None:
-        cluster.model.deploy(cluster.charm, APP, UNITS, config, files, trust=options.sized)
+        resources = {**files, **server_image.resources(cluster.charm)}
+        cluster.model.deploy(cluster.charm, APP, UNITS, config, resources, trust=options.sized)
 
     def changes() -> Iterator[Report]:
         for name in options.change:

@@ -22,11 +22,11 @@ from dataclasses import asdict, dataclass, field
 from functools import partial
 from pathlib import Path
 
-from lab import server_image
 from lab.client import Model, cache
 from lab.model import HookRecord
 from lab.packing import pack, read_meta
 from lab.waiting import WaitTimeout, wait_until, wait_until_clear
+from trials import server_image
 from trials.bench import comparison, runner
 from trials.bench.runner import Report, Reports
 from trials.clients import checker, table, topology
@@ -383,7 +383,7 @@ def measure(
         # Disable the periodic update-status.
         model.start({"update_status_s": 86400, **settings})
         meta = read_meta(charm)
-        model.deploy(charm, app=app, units=units)
+        model.deploy(charm, app=app, units=units, resources=server_image.resources(charm))
         start_s = time.monotonic()
         watch = wait_for(model, app, units, limit_s)
         active_s = watch.until_idle_s(start_s)

@@ -25,8 +25,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from lab import server_image
-from trials import preload
+from trials import preload, server_image
 from trials.chaos import events, freezes, nemesis, rollouts, volumes
 from trials.chaos.injector import Injector
 from trials.chaos.results import Trial, error_replies, median_and_worst

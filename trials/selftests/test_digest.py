@@ -15,8 +15,8 @@ from dataclasses import replace
 import pytest
 import redis
 
-from lab import server_image
 from lab.waiting import wait_until
+from trials import server_image
 from trials.clients import digest, operations
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload, WorkloadError, WorkloadProcess

@@ -10,8 +10,9 @@ import pytest
 
 import constants as c
 from core.values.access import Access
-from lab import images, server_image
+from lab import images
 from tests.functional.helpers.addresses import BLOCK
+from trials import server_image
 from trials.redis_server import RedisServer
 
 HOST, REPLICA_HOST = f"{BLOCK}.61", f"{BLOCK}.62"

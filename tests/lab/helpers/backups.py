@@ -7,9 +7,8 @@ import json
 import time
 from collections.abc import Mapping
 
-from lab import server_image
 from tests.lab.helpers.lab_cluster import Cluster
-from trials import pitr
+from trials import pitr, server_image
 from trials.clients import checker
 
 

@@ -13,7 +13,9 @@ from lab import server_image
 
 _OTHER_IMAGES = ("redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9", "charmed-redis")
 _FIRST_IMAGE = (
-    server_image.STAND_IN if server_image.selected() in _OTHER_IMAGES else server_image.selected()
+    server_image.stand_in()
+    if server_image.selected() in _OTHER_IMAGES
+    else server_image.selected()
 )
 VALUES: Mapping[str, tuple[Any, ...]] = {
     "image": (_FIRST_IMAGE, *_OTHER_IMAGES),
