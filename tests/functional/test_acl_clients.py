@@ -18,6 +18,7 @@ from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, User
 from decisions.security import password_rotation
 from tests.functional.helpers import client_commands as commands
 from tests.functional.helpers.addresses import UNUSED_HOST
+from tests.functional.helpers.client_commands import DENIED_IN_SCRIPT
 from tests.functional.helpers.pod_agent import hand_over, handover_lock
 from tests.functional.helpers.real_cluster import (
     ACCESS,
@@ -103,7 +104,7 @@ def test_script_has_no_more_permissions_than_its_caller(node: Node):
         f"'publish', '{c.HANDOVER_CHANNEL}', 'x'",
         "'flushall'",
     ):
-        with pytest.raises(redis.ResponseError, match="executing the script can't"):
+        with pytest.raises(redis.ResponseError, match=DENIED_IN_SCRIPT):
             client.eval(f"return redis.call({inner})", 0)
     assert client.get("key") == "x"
 

@@ -15,6 +15,7 @@ from core.acl_policy import acl
 from core.acl_policy.acl import User
 from decisions.security import password_rotation
 from tests.functional.helpers import client_commands as commands
+from tests.functional.helpers.client_commands import DENIED_IN_SCRIPT
 from tests.functional.helpers.real_cluster import ACCESS, APP, CREDENTIALS, TIMEOUT_S, Node, login
 from workload import node_users
 
@@ -78,7 +79,7 @@ def test_tenant_cannot_access_keys_and_channels_of_others(node: Node):
     with pytest.raises(NoPermissionError):
         shop.get("forum:a")
     # A script cannot read another tenant's keys.
-    with pytest.raises(redis.ResponseError, match="executing the script can't"):
+    with pytest.raises(redis.ResponseError, match=DENIED_IN_SCRIPT):
         shop.eval("return redis.call('get', 'forum:a')", 0)
     # SORT ... GET cannot read another tenant's keys.
     shop.rpush("shop:list", "a")

@@ -12,8 +12,9 @@ import pytest
 from lab import Model
 from lab.waiting import wait_until_clear
 from tests.lab.helpers.shared_cluster import FAILED
-from trials import sides
+from trials import server_image, sides
 from trials.clients import digest
+from trials.clients.operations import UNSAFE_ON_REDIS_8
 from trials.clients.raw import Server
 from trials.clients.workload import Outcome, WorkloadProcess
 from trials.sides import Application, Node
@@ -48,8 +49,15 @@ def wait_for_outcomes(workload: WorkloadProcess, outcome: Outcome, count: int) -
 def test_migration_under_workload_loses_nothing(model: Model, tmp_path: Path):
     app = Application(model, "new").deploy(2)
     with sides.bare_redis(model, tmp_path / "old") as old:
-        log = tmp_path / "workload"
-        workload = WorkloadProcess(model.spawn, server(old), seed=SEED, log=log, period_s=0.01)
+        log, is_redis_8 = tmp_path / "workload", server_image.version().is_at_least(redis=(8,))
+        workload = WorkloadProcess(
+            model.spawn,
+            server(old),
+            seed=SEED,
+            log=log,
+            period_s=0.01,
+            without=UNSAFE_ON_REDIS_8 if is_redis_8 else (),
+        )
         try:
             wait_for_outcomes(workload, Outcome.DONE, 300)
             app.set_source(sides.source_secret(old))

@@ -26,7 +26,7 @@ MANY = 600
 """An element count above the default size limits of the listpack and intset encodings."""
 TYPES = ("string", "counter", "list", "set", "zset", "hash")
 UNSAFE_ON_REDIS_8 = ("vector_updates", "extended_field_ttls")
-"""Operations that make a replica of Redis 8.0.2 or 8.8.0 diverge silently.
+"""Operations that make a replica of Redis 8 diverge silently.
 
 A ``VADD`` that updates an element is not replicated. And a replica drops a hash field whose
 original TTL passes before it applies the command that removes or extends that TTL.

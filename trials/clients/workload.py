@@ -138,8 +138,9 @@ class WorkloadProcess(ClientProcess):
         seed: int,
         log: Path,
         period_s: float = PERIOD_S,
+        without: Collection[str] = (),
     ):
-        settings = {"port": server.port, "seed": seed, "period_s": period_s}
+        settings = {"port": server.port, "seed": seed, "period_s": period_s, "without": [*without]}
         super().__init__(spawn, __name__, server.access, log=log, settings=settings)
 
     @property
@@ -153,7 +154,7 @@ def main() -> None:
     """Read settings from stdin, and run the workload until stdin is closed."""
     settings = wire.read_settings()
     server = Server.first_of(wire.Access.from_mapping(settings), settings["port"])
-    workload = Workload(server, settings["seed"])
+    workload = Workload(server, settings["seed"], settings["without"])
     run_client(lambda: (workload.send().to_json(), settings["period_s"]), settings)
 
 

@@ -169,3 +169,6 @@ SENTINEL_DENIED = (
     "CLIENT KILL TYPE normal",
     "SHUTDOWN",
 )
+
+DENIED_IN_SCRIPT = "executing the script can't|ACL failure in script"
+"""The error for a command in a script that its caller may not run, in Redis 7.0 and later."""

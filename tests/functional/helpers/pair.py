@@ -17,6 +17,7 @@ from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import TIMEOUT_S, RealCluster, wait_until
 from tests.functional.helpers.source import promote, read_report, set_epoch, wait_for_report
+from trials import server_image
 from trials.clients import digest
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload
@@ -75,7 +76,7 @@ class Pair:
         self._servers = contextlib.ExitStack()
         (self.node,) = cluster.nodes.values()
         self.standby = Server(self.node.host, self.node.state.credentials["default"])
-        self._server_name = f"{standby.partition('-')[0]}-server"
+        self._server_name = f"{server_image.version(standby).product.lower()}-server"
         self.node.set(server=self._server_name)
 
     @contextlib.contextmanager
