@@ -370,9 +370,7 @@ STALE_UNITS = "Sentinel of {unit} has stale entries for {others}"
 NOT_DISCOVERED = "Sentinel of {unit} has not discovered {others}"
 OTHER_QUORUM = "Sentinel of {unit} has quorum {quorum}, expected {needed}"
 LEAVING_WAITS = "Removing unit: {reason}"
-DEPARTING_PRIMARY_FAILS = (
-    "Primary rejects writes until {unit}, which is being removed, has handed over: see its status"
-)
+DEPARTING_PRIMARY_FAILS = "{cause}: its unit is being removed, and must hand over first"
 
 # Maintenance: an operation is in progress, and none of the above applies.
 

@@ -293,7 +293,7 @@ def _of_failing_primary(text: Text) -> Text:
         parts = parts_of(text, replace(state, host=primary)) if primary else ()
         if parts and primary not in state.planned:
             # The remedies are options, which do not reach a unit in its last hook.
-            return (messages.DEPARTING_PRIMARY_FAILS.format(unit=state.unit(primary)),)
+            return (messages.DEPARTING_PRIMARY_FAILS.format(cause=parts[0].partition(": ")[0]),)
         return parts
 
     return applied
@@ -511,7 +511,7 @@ LEAVING_UNIT_RULES = Rules(
 )
 """Status rules of a departing unit, for which an incomplete topology is expected.
 
-Its handover ends a shortage of memory or disk space, and no option reaches it in its last hook.
+The remedies for a shortage of memory or disk space are options, which do not reach its last hook.
 """
 STOPPING_UNIT_RULES = Rules((Rule(ops.MaintenanceStatus, lambda _: messages.STOPPING),))
 """Status rules of a unit whose pod is restarting: its containers stop while hooks still run."""

@@ -79,10 +79,9 @@ def test_no_option_is_advised_for_a_departing_primary(shortage: str, seen: dict)
     changes = {"shortages": {H0: shortage}, "planned": LEADER.planned[1:], "leaving": (H0,)}
     leader = with_primary(replace(LEADER, **changes), **seen)
     departing = with_primary(replace(PRIMARY, **changes), **seen).with_volume(free_bytes=0)
-    assert next(status.app_statuses(leader)) == ops.BlockedStatus(
-        "Primary rejects writes until redis-k8s/0, which is being removed, has handed over: "
-        "see its status"
-    )
+    cause, _, remedy = next(status.app_statuses(leader)).message.partition(": ")
+    assert "rejects writes, the " in cause
+    assert remedy == "its unit is being removed, and must hand over first"
     assert next(status.unit_statuses(departing)).message.startswith("Removing unit")
 
 
