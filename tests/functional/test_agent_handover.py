@@ -11,6 +11,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redis
@@ -43,6 +44,7 @@ from tests.functional.helpers.real_cluster import (
     TIMEOUT_S,
     Node,
     RealCluster,
+    login,
     wait_until,
 )
 
@@ -66,6 +68,26 @@ def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealClu
         new = wait_for_new_primary(real_cluster, node.host)
         writer.wait_for_writes()
     assert writer.acknowledged <= real_cluster.keys(new)
+
+
+def test_worker_keeps_the_timeout_of_its_pop_through_a_handover(real_cluster: RealCluster):
+    """Redis 7.2 forgets the timeout of a pop that arrives while it is paused."""
+    old, new = real_cluster.primary_node, real_cluster.replica_nodes[0]
+    with (
+        login(old.host, "default", CREDENTIALS["default"]) as before,
+        login(new.host, "default", CREDENTIALS["default"]) as after,
+        ThreadPoolExecutor() as pool,
+    ):
+
+        def work() -> object:
+            with pytest.raises(redis.ConnectionError):
+                before.blpop("jobs", TIMEOUT_S)
+            return after.blpop("jobs", 0.1)
+
+        worker = pool.submit(work)
+        wait_until(lambda: old.client().info("clients")["blocked_clients"], "the worker waits")
+        assert hand_over(old, new.host) == 0
+        assert worker.result() is None
 
 
 @pytest.mark.extended

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -12,6 +13,7 @@ type Client struct {
 	Name        string
 	User        string
 	LastCommand string
+	IsBlocked   bool          // in a blocking command, or by a pause
 	Age, Idle   time.Duration // in whole seconds
 }
 
@@ -28,6 +30,7 @@ func ParseClients(list string) (clients []Client) {
 			Name:        f["name"],
 			User:        f["user"],
 			LastCommand: f["cmd"],
+			IsBlocked:   strings.Contains(f["flags"], "b"),
 			Age:         time.Duration(f.number("age")) * time.Second,
 			Idle:        time.Duration(f.number("idle")) * time.Second,
 		})
@@ -37,3 +40,10 @@ func ParseClients(list string) (clients []Client) {
 
 // IsNew reports whether the connection has just been opened, and has sent nothing yet.
 func (c Client) IsNew() bool { return c.Age == 0 && c.LastCommand == "NULL" }
+
+var blockingPops = []string{"blpop", "brpop", "brpoplpush", "blmove", "blmpop", "bzpopmin", "bzpopmax", "bzmpop", "xreadgroup"}
+
+// IsWaitingToPop reports whether the client waits in a blocking command that writes.
+func (c Client) IsWaitingToPop() bool {
+	return c.IsBlocked && slices.Contains(blockingPops, c.LastCommand)
+}

@@ -38,6 +38,12 @@ func (r Release) GuardsScripts() bool {
 	return r.isAtLeast(7) || r.isAtLeast(6, 2, 7) && !r.isAtLeast(6, 3)
 }
 
+// MayLoseBlockingTimeouts reports whether a command such as BLPOP may wait for ever if it arrives while writes are paused. The
+// fix is in Redis 8.2 and in later patches of 7.4 and 8.0, but not in 7.2.
+func (r Release) MayLoseBlockingTimeouts() bool {
+	return r.Server == "Redis" && r.isAtLeast(7, 2, 5) && !r.isAtLeast(8, 2)
+}
+
 // Image returns the official container image for this release series. If withModules is true, it returns an image that includes
 // modules, which may belong to a later series.
 func (r Release) Image(withModules bool) string {

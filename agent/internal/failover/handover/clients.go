@@ -81,7 +81,7 @@ func (h *Handover) disconnectClients(ctx context.Context) {
 }
 
 func (h *Handover) closeClients(ctx context.Context) (wasUsed bool) {
-	wasUsed, err := h.redis.CloseAppClients(ctx)
+	wasUsed, err := h.redis.CloseAppClients(ctx, h.workers.spare)
 	errlog.Warn(err, "handover: the clients of the old primary cannot be disconnected")
 	return wasUsed
 }

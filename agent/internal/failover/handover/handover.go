@@ -42,6 +42,7 @@ type Handover struct {
 	services     []string // hosts of the primary's Services, besides that of the application
 
 	hasDisconnected atomic.Bool // the clients of the old primary, which would otherwise read stale data
+	workers         workers
 
 	finalOffset int   // of the paused primary
 	unelectable error // why failover-quorum would let none of the targets accept writes; nil if it would
@@ -290,6 +291,7 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) error
 		if primary == held.target.Host {
 			isHeld = !held.release(ctx, others)
 		} else {
+			h.workers.disconnect(ctx, h.redis)
 			h.disconnectClients(ctx) // Nothing holds the writes of that replica.
 		}
 		if held.end(ctx); !isHeld {

@@ -53,6 +53,7 @@ func (h *Handover) lockTarget(ctx context.Context, target, executor string) (*ho
 		return nil, err
 	}
 	o.runID = info.RunID
+	o.workers.keep(topology.ReleaseOf(info.Server))
 	if o.unlock, err = o.target.Subscribe(ctx, config.HandoverChannel, config.HandoverChannel); err != nil {
 		o.unlock()
 		return nil, err
@@ -78,6 +79,7 @@ func (o *hold) unpause(ctx context.Context) {
 		o.isActive = false
 		errlog.Warn(o.target.Resume(ctx), "handover: the target cannot be unpaused; its own agent will do that")
 	})
+	o.workers.disconnect(ctx, o.redis)
 }
 
 func (o *hold) whileActive(do func()) (isActive bool) {

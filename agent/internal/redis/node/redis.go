@@ -29,6 +29,7 @@ type Section string
 
 const (
 	DefaultSections Section = "default"
+	CommandStats    Section = "commandstats"
 	General         Section = "server"
 	Memory          Section = "memory"
 	Persistence     Section = "persistence"
@@ -291,28 +292,29 @@ func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
 
 func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", string(kind)} }
 
-// CloseAppClients disconnects application clients, and reports whether any was in use. Replicas, Sentinels and agents stay
-// connected, because an agent would lose the handover lock along with its connection.
+// CloseAppClients disconnects the application clients that isSpared does not choose, and reports whether any was in use. Replicas,
+// Sentinels and agents stay connected, because an agent would lose the handover lock along with its connection.
 //
 // A new connection that has sent no command yet may belong to a pod agent, so it gets a moment to log in.
-func (r Redis) CloseAppClients(ctx context.Context) (wasUsed bool, err error) {
-	var spared []int
+func (r Redis) CloseAppClients(ctx context.Context, isSpared func(topology.Client) bool) (wasUsed bool, err error) {
+	var fresh []int
 	err = r.closeAppClients(ctx, func(each topology.Client) bool {
 		if each.IsNew() {
-			spared = append(spared, each.ID)
+			fresh = append(fresh, each.ID)
 		}
-		wasUsed = wasUsed || !each.IsNew()
-		return !each.IsNew()
+		isClosed := !each.IsNew() && !isSpared(each)
+		wasUsed = wasUsed || isClosed
+		return isClosed
 	})
-	if err != nil || len(spared) == 0 {
+	if err != nil || len(fresh) == 0 {
 		return wasUsed, err
 	}
 	poll.Sleep(poll.Fast)
-	return wasUsed, r.closeAppClients(ctx, func(each topology.Client) bool { return slices.Contains(spared, each.ID) })
+	return wasUsed, r.closeAppClients(ctx, func(each topology.Client) bool { return slices.Contains(fresh, each.ID) })
 }
 
 func (r Redis) closeAppClients(ctx context.Context, isChosen func(topology.Client) bool) error {
-	var commands []Command
+	var ids []int
 	for _, kind := range []ClientType{NormalClients, Subscribers} {
 		clients, err := r.Clients(ctx, kind)
 		if err != nil {
@@ -320,12 +322,21 @@ func (r Redis) closeAppClients(ctx context.Context, isChosen func(topology.Clien
 		}
 		for _, each := range clients {
 			if !slices.Contains(r.cluster.SystemUsers, each.User) && isChosen(each) {
-				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
+				ids = append(ids, each.ID)
 			}
 		}
 	}
-	if len(commands) == 0 {
+	return r.CloseClients(ctx, ids)
+}
+
+// CloseClients closes connections by their IDs, of which some may be closed already.
+func (r Redis) CloseClients(ctx context.Context, ids []int) error {
+	if len(ids) == 0 {
 		return nil
+	}
+	commands := make([]Command, len(ids))
+	for i, id := range ids {
+		commands[i] = Command{"CLIENT", "KILL", "ID", id}
 	}
 	return r.Do(ctx, commands...)
 }
