@@ -168,9 +168,7 @@ def test_standby_user_may_only_replicate_and_request_fencing(server: redis.Redis
     assert rule == credentials.acl(c.REDIS)[-1]
     node_users.set_users(HOST, c.REDIS, [rule], ACCESS)
     needed = ["PSYNC ? -1", "REPLCONF ACK 1", "PING", "INFO", f"SUBSCRIBE {c.FENCE_CHANNEL}"]
-    needed.append("CLIENT PAUSE 20 WRITE")  # A full Redis refuses that subscription otherwise.
-    others = ["GET a", "SET a b", "SUBSCRIBE news", "CLIENT UNPAUSE"]
-    others += [each for each in RESERVED_COMMANDS if not each.startswith("CLIENT PAUSE")]
+    others = ["GET a", "SET a b", "SUBSCRIBE news", "CLIENT PAUSE 1", *RESERVED_COMMANDS]
     allowed = {
         command
         for command in (*needed, *others)

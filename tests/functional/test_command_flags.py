@@ -29,9 +29,12 @@ NEEDED = {
     UNLESS_BUSY: """
         acl|cat acl|deluser acl|getuser acl|list acl|log acl|setuser acl|users client|kill
         client|list client|no-evict client|pause client|setname client|unpause command|list
-        config|get config|resetstat config|set exec info latency|latest multi pubsub|numsub role
+        config|get config|resetstat config|set info latency|latest pubsub|numsub role
         select slowlog|get slowlog|len
     """,
+    # A full primary gets these only while it is paused; see test_agent_full_memory.py. Redis 7.2
+    # queues no command at maxmemory, whatever its flags.
+    LOADING | STALE | PAUSED: "subscribe multi exec",
     # A refusal while loading means that Redis is there, and the control loop tries again.
     FULL | STALE | PAUSED: "replicaof",
     # These read or copy the data, or only show that Redis serves it.
@@ -42,8 +45,6 @@ NEEDED = {
     # These enter the replication stream, so they wait for the end of a pause.
     FULL: "del eval function|delete pfcount",
     FULL | LOADING | STALE: "publish",
-    # A full Redis gets this right behind CLIENT PAUSE; see test_agent_full_memory.py.
-    LOADING | STALE | PAUSED: "subscribe",
     # A full Redis gets this with maxmemory turned off; see test_agent_restore.py.
     State(0): "function|load",
 }

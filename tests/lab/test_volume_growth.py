@@ -60,3 +60,13 @@ def test_clients_get_out_of_a_volume_that_they_have_filled(tmp_path: Path, units
             assert run_client(cluster, "empty", shape, count) == []
             cluster.until(lambda: cluster.not_active(units) or cluster.problems(units))
             cluster.until(lambda: refused_write(cluster))
+
+
+def test_three_units_keep_serving_overwrites_of_45_percent_of_the_volume(tmp_path: Path):
+    """No rewrite fits, so the primary hands over again and again, also while growth is stopped."""
+    with Cluster("overwrites", tmp_path, period_s=None, storage_mb=VOLUME_MB) as cluster:
+        cluster.form(3)
+        count = (VOLUME_MB << 20) * 45 // 100 // VALUE_BYTES
+        print("refusals:", run_client(cluster, "overwrite", "store", count))
+        cluster.until(lambda: cluster.not_active(3) or cluster.problems(3))
+        assert run_client(cluster, "empty", "store", count) == []

@@ -52,7 +52,7 @@ REASONS = {
     "*/rights/relation-*": OWN_RIGHTS,
     "*/redis-relation/rights/default": OWN_RIGHTS,
     "*/exposed/rights/reports": OWN_RIGHTS,
-    "*/rights/charmed-follower": "a standby may probe its former source, and pause a full one",
+    "210abee/*/rights/charmed-follower": "a promoted standby may probe its former source",
     "a0010b2/*/loading-process-events-interval-bytes is gone": "only for a load from the socket",
     "*/dashboards": "each revision publishes its own",
     "*/scrape_jobs": "Redis is scraped every 30 s",

@@ -91,17 +91,24 @@ var indirectWrites = []string{"exec", "eval", "evalsha", "fcall"}
 // closeRefusedWriters disconnects clients that try to write to a replica, for as long as the server runs. Clients that only read
 // stay connected. Kubernetes does not move open connections when a Service switches pods, and many clients do not reconnect after
 // an error reply. Without this, a client of a former primary would get READONLY errors forever.
-func closeRefusedWriters(ctx context.Context, server *process, cluster *config.Cluster) {
+//
+// It also sends isFull whenever it finds further OOM errors.
+func closeRefusedWriters(ctx context.Context, server *process, cluster *config.Cluster, isFull poll.Signal) {
 	client := node.Connect(node.LocalRedis(cluster).Server, cluster.Limits.ReplyTimeout, "")
 	defer files.CloseQuietly(client)
 	var failures errlog.Log
-	refused := 0 // the counter of READONLY errors at the last check
+	refused, outOfMemory := 0, 0 // the counters of READONLY and OOM errors at the last check
 	for server.isRunning() {
 		began := time.Now()
 		// Ignore an error here: the control loop logs an unreachable Redis, and the next iteration retries.
 		text, err := client.Info(ctx, "errorstats").Result()
 		pause := poll.Aligned(writersCheckInterval)
-		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
+		info := topology.ParseInfo(text)
+		if err == nil && info.OOMErrors != outOfMemory {
+			outOfMemory = info.OOMErrors
+			isFull.Send()
+		}
+		if now := info.ReadOnlyErrors; err == nil && now != refused {
 			err = closeWriters(ctx, client, cluster)
 			node.RecordErrorReply(&failures, err, "clients: those that write to this replica cannot be disconnected")
 			if err == nil {

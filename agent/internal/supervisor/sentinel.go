@@ -46,7 +46,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 		status.OfSentinel.Update(func(s *status.Sentinel) { s.HasFailed, s.Ended = false, "" })
 	})
 	timer := SentinelTimer{disconnected: make(poll.Signal, 1)}
-	go admitSentinel(ctx, c, timer.disconnected, sentinel.exited)
+	go admit(ctx, c, "Sentinel", waitingSentinel, timer.disconnected, sentinel.exited)
 	go func() {
 		for sentinel.isRunning() {
 			time.Sleep(poll.Aligned(timer.Adjust(ctx, c.Reload())))

@@ -22,6 +22,7 @@ import (
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // examineVolume checks whether this server can load the data on the volume. crashed is the previous Redis process, if it exited
@@ -101,7 +102,9 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	}
 	l.redis, l.process = redis, control.Process{Started: redis.started}
 	go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
-	go closeRefusedWriters(ctx, redis, c)
+	isFull := make(poll.Signal, 1)
+	go closeRefusedWriters(ctx, redis, c, isFull)
+	go admit(ctx, c, "standby", waitingStandby(), isFull, redis.exited)
 	go l.memoryWatcher.Run(ctx, redis.command.Process.Pid, redis.exited)
 	go clientlog.Copy(ctx, node.LocalRedis(c).Server, redis.exited, &clientlog.SlowlogReader{}, &clientlog.ACLLogReader{})
 	go maintainAOF(ctx, redis, &l.voter.Unit)

@@ -114,6 +114,7 @@ type Info struct {
 
 	// INFO errorstats
 	ReadOnlyErrors, OOMErrors int
+	RefusedSubscribes         int // from the section commandstats
 
 	// INFO modules
 	Modules []string

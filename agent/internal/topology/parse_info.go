@@ -123,6 +123,7 @@ var infoFields = map[string]func(i *Info, v string){
 	"slave_repl_offset":              func(i *Info, v string) { i.ReplicaOffset = number(v) },
 	"slave_priority":                 func(i *Info, v string) { i.Priority = number(v) },
 
+	"cmdstat_subscribe":  func(i *Info, v string) { i.RefusedSubscribes = number(part(v, "rejected_calls")) },
 	"errorstat_READONLY": func(i *Info, v string) { i.ReadOnlyErrors = number(part(v, "count")) },
 	"errorstat_OOM":      func(i *Info, v string) { i.OOMErrors = number(part(v, "count")) },
 }

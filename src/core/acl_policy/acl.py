@@ -169,8 +169,7 @@ INTER_UNIT_USERS = frozenset({c.OPERATOR_USER} | {user.name for user in TABLE if
 ADMINS = {c.REDIS: ADMIN, c.SENTINEL: SENTINEL_ADMIN}
 STANDBY_RULES = (
     f"resetchannels ~{c.PROBE_KEY} &{c.FENCE_CHANNEL} -@all +psync +replconf +ping +info "
-    # A full Redis accepts the subscription to FENCE_CHANNEL only while writes are paused.
-    "+subscribe +client|pause +del"
+    "+subscribe +del"
 )
 
 

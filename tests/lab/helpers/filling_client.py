@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client that fills a queue or a store until it is refused, or empties it. It prints JSON."""
+"""A client that fills a queue or a store until it is refused, empties or overwrites it.
+
+It prints JSON.
+"""
 
 import functools
 import json
@@ -61,6 +64,22 @@ def empty(client: redis.Redis, shape: str, count: int) -> list[int]:
     return sorted(set(range(count)) - {int(value[:8]) for value in values if value})
 
 
+def overwrite(client: redis.Redis, _: str, count: int) -> int:
+    """Write each of ``count`` keys six times, and return how often Redis has refused that."""
+    refusals = 0
+    for number in range(6 * count):
+        value = b"%08d" % (number % count) + os.urandom(VALUE_BYTES - 8)
+        while True:
+            try:
+                repeat(functools.partial(client.set, str(number % count), value))
+                break
+            except redis.OutOfMemoryError:
+                refusals += 1
+                time.sleep(0.05)
+        time.sleep(PAUSE_S)
+    return refusals
+
+
 def main() -> None:
     step, shape, number = sys.argv[1:]
     access = wire.Access.from_mapping(wire.read_settings())
@@ -70,7 +89,8 @@ def main() -> None:
         retry=wire.Retry(wire.NoBackoff(), 0),
         socket_timeout=HANDOVER_S,
     )
-    print(json.dumps({"fill": fill, "empty": empty}[step](client, shape, int(number))))
+    steps = {"fill": fill, "empty": empty, "overwrite": overwrite}
+    print(json.dumps(steps[step](client, shape, int(number))))
 
 
 if __name__ == "__main__":

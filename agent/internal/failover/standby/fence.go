@@ -103,7 +103,9 @@ func requestSelfFence(ctx context.Context, source remote) (fence, error) {
 	raised.lift = func() error { return errors.New("the source may be read-only now; see its status") }
 	ctx, cancel := context.WithTimeout(ctx, selfFenceTimeout)
 	defer cancel()
-	if err := awaitSelfFence(ctx, source); err != nil {
+	if err := awaitSelfFence(ctx, source); node.HasErrorCode(err, "OOM") {
+		return noFence(NotFenced), errors.New("it has reached maxmemory and refuses the request; delete data there, or raise its limit")
+	} else if err != nil {
 		return raised, fmt.Errorf("it has not confirmed that all its units are read-only; see its status: %w", err)
 	}
 	return raised, nil
@@ -115,7 +117,7 @@ func awaitSelfFence(ctx context.Context, source remote) error {
 		return errlog.RootCause(err)
 	}
 	login := [][]string{{"AUTH", source.source.User, source.source.Password}}
-	subscription, err := node.OpenSubscription(ctx, connection, login, config.FenceChannel)
+	subscription, err := node.OpenSubscription(ctx, connection, login, false, config.FenceChannel)
 	if err != nil {
 		return err
 	}

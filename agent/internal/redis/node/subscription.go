@@ -3,12 +3,12 @@ package node
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"slices"
 	"strings"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/formats/resp"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
@@ -26,18 +26,21 @@ type Subscription struct {
 	replies *bufio.Reader
 }
 
-// OpenSubscription sends the commands of login, and subscribes, also if Redis is full. After an error, connection is closed.
-func OpenSubscription(ctx context.Context, connection net.Conn, login [][]string, channels ...string) (*Subscription, error) {
+// OpenSubscription sends the commands of login, and subscribes. It fails if ctx is done first, and then closes connection.
+//
+// If Redis is full, a user that may not pause it keeps trying, until the agent of that Redis lets it in.
+func OpenSubscription(ctx context.Context, connection net.Conn, login [][]string, mayPause bool, channels ...string) (*Subscription, error) {
 	s := &Subscription{connection, bufio.NewReader(connection)}
 	subscribe := append([]string{"SUBSCRIBE"}, channels...)
 	keepOpen := context.AfterFunc(ctx, func() { files.CloseQuietly(s) })
 	err := s.send(append(slices.Clone(login), subscribe)...)
-	if HasErrorCode(err, "OOM") {
-		if err = s.send(briefPause, subscribe); err != nil {
-			err = fmt.Errorf("it has reached maxmemory, and a pause did not help: %w", err)
-		}
+	if mayPause && HasErrorCode(err, "OOM") {
+		err = s.send(briefPause, subscribe)
 	}
-	if !keepOpen() {
+	for !mayPause && HasErrorCode(err, "OOM") && poll.Wait(ctx.Done(), poll.Short) {
+		err = s.send(subscribe)
+	}
+	if !keepOpen() && !IsErrorReply(err) {
 		err = ctx.Err()
 	}
 	if err != nil {
@@ -101,7 +104,7 @@ func (s Server) Listen(ctx context.Context, name string, channels ...string) (su
 			{"AUTH", s.cluster.User, s.cluster.Reload().Password},
 			{"CLIENT", "SETNAME", name},
 			{"CLIENT", "NO-EVICT", "ON"}, // See exemptFromEviction.
-		}, channels...)
+		}, true, channels...)
 	}
 	if err != nil {
 		return nil, s.wrapError(Command{"SUBSCRIBE", strings.Join(channels, " ")}, err)
@@ -141,8 +144,9 @@ func (tcp) Subscribe(ctx context.Context, s Server, channel, name string) (relea
 
 // RefusesSubscribers reports whether this Redis is so full that it refuses SUBSCRIBE. It returns false if the request fails otherwise.
 func (r Redis) RefusesSubscribers(ctx context.Context) bool {
-	return HasErrorCode(r.Do(ctx, Command{"SUBSCRIBE", probeChannel}), "OOM")
+	// No agent counts a client of this name as a holder of the handover lock.
+	return HasErrorCode(r.WithClientName(config.StoppingChannel).Do(ctx, Command{"SUBSCRIBE", probeChannel}), "OOM")
 }
 
-// probeChannel is a channel whose subscribers mean nothing.
+// probeChannel is a channel that nobody looks at.
 const probeChannel = "redis-k8s:probe"
