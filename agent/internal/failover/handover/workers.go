@@ -2,17 +2,17 @@ package handover
 
 import (
 	"context"
-	"sync"
 
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
 )
 
 // workers are the clients of the old primary that wait in a command such as BLPOP. If they reconnected while the target is
 // paused, Redis 7.2 would forget the timeout of that command. So they are disconnected right after that pause, not before its end.
 type workers struct {
-	lock    sync.Mutex
+	lock    poll.Mutex
 	areKept bool
 	ids     []int
 }
