@@ -19,6 +19,7 @@ import (
 	"pod-agent/internal/pod/status"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/preflight"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
@@ -38,10 +39,21 @@ func (l *loop) examineVolume(crashed *process) (err error) {
 	errlog.Warn(err, "term: it cannot be read from the volume")
 	l.volume = volume.Volume{Server: rdb.Server(l.cluster.Server)}
 	l.volume.DetectIncompatible()
-	if crashed != nil && crashed.wasReadingVolume() && !l.volume.IsIncompatible() && l.volume.RecordDamage(crashed.lines()) {
+	if crashed != nil && crashed.wasReadingVolume() && !l.volume.IsIncompatible() && l.volume.RecordDamage(crashed.lines(), listCommands) {
 		notify.Charm(notify.Now)
 	}
 	return nil
+}
+
+// listCommands returns the commands of a temporary Redis with the given loadmodule lines.
+func listCommands(modules string) ([]string, error) {
+	dir, err := os.MkdirTemp("", "commands")
+	if err != nil {
+		return nil, err
+	}
+	defer files.Discard(dir)
+	found, err := preflight.ListCommands(context.Background(), dir, preflight.StartRequest{Lines: []string{modules}})
+	return found.Commands, err
 }
 
 // repairVolume removes damaged data if the operator has permitted that, and forgets damage that a new setting may resolve.

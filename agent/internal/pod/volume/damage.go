@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/formats/rdb"
@@ -35,15 +34,15 @@ var (
 	loadError = regexp.MustCompile(`(?i)bad file format|unexpected (end of file|eof)|short read|error in rdb reading` +
 		`|reading the append only file|fatal aof manifest|unable to obtain the aof|append log file .* exist` +
 		`|unknown aof file type|wrong (rdb|signature)|rdb file reading failure|more than \d+ databases`)
-	unknownCommand  = regexp.MustCompile(`^Unknown command .(.*). reading the append only file`)
+	unknownCommand  = regexp.MustCompile(`^Unknown command |^Error reading the append only file .*, error: `)
 	analysed        = regexp.MustCompile(`(?m)^AOF analyzed: .*`)
 	tooFewDatabases = regexp.MustCompile(`(?i)more than (\d+) databases`)
-	nonPrintable    = regexp.MustCompile(`[^ -~]+`)
 )
 
 // RecordDamage searches Redis's log lines for an error loading a data file, and reports to the charm how many bytes are unreadable.
-// A file that Redis rejects counts as damaged even if redis-check-aof accepts the file.
-func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
+// A file that Redis rejects counts as damaged even if redis-check-aof accepts the file. listCommands asks a server that has
+// the given loadmodule lines.
+func (v *Volume) RecordDamage(lines []string, listCommands func(modules string) ([]string, error)) (isDamaged bool) {
 	// Redis accepts clients while it loads, and OpenSSL's errors read like those of a file: "SSL routines::unexpected eof".
 	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, " routines:") })
 	first := slices.IndexFunc(lines, loadError.MatchString)
@@ -55,19 +54,23 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 		// The line continues a message, and may begin with bytes of the damaged file.
 		reason = rdb.LogText(lines[first][loadError.FindStringIndex(lines[first])[0]:])
 	}
+	modules, err := config.RedisModules()
+	errlog.Warn(err, "guarded start: the modules are not known")
 	total, bytes := cmp.Or(AOFSize(), files.Size(path)), int64(0)
 	// Locate the damage only in the last incremental AOF file, because no other file can be repaired by truncation.
 	if path == aofPart(incrementalPart) {
 		bytes = v.damagedBytes(path, total)
-		if found := unknownCommand.FindStringSubmatch(reason); found != nil {
-			fromCommand, err := bytesFromCommand(found[1], path)
+		if unknownCommand.MatchString(reason) {
+			var fromCommand int64
+			known, err := listCommands(modules)
+			if err == nil {
+				fromCommand, err = bytesFromUnknownCommand(path, known)
+			}
 			errlog.Warn(err, "guarded start: the unknown command cannot be located")
 			bytes = max(bytes, fromCommand)
 		}
 	}
 	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
-	modules, err := config.RedisModules()
-	errlog.Warn(err, "guarded start: the modules are not known")
 	v.damage = &damage{bytes, total, reason, modules}
 	status.OfRedis.Update(func(s *status.Redis) {
 		s.Damage = status.Damage{Bytes: bytes, Total: total, File: file, Reason: reason}
@@ -109,32 +112,6 @@ func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
 		}
 	}
 	return bytes
-}
-
-// bytesFromCommand finds the first use of a command in an AOF file, and returns the number of bytes from there to the end. It is
-// needed when Redis rejects the AOF because of an unknown command, since redis-check-aof does not detect unknown commands.
-//
-// The command's name comes from the Redis log, which garbles non-printable bytes. The search therefore does not distinguish one
-// non-printable byte from another.
-func bytesFromCommand(name, path string) (int64, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return 0, err
-	}
-	defer files.CloseQuietly(file)
-	length := files.Size(path)
-	content, err := syscall.Mmap(int(file.Fd()), 0, int(length), syscall.PROT_READ, syscall.MAP_PRIVATE)
-	if err != nil {
-		return 0, fmt.Errorf("map %s: %w", path, err)
-	}
-	defer func() { _ = syscall.Munmap(content) }() // Fails only for memory that is not mapped.
-	pattern := nonPrintable.ReplaceAllLiteralString(regexp.QuoteMeta(name), nonPrintable.String())
-	command := regexp.MustCompile(`\*\d+\r\n\$\d+\r\n` + pattern + `\r\n`)
-	found := command.FindIndex(content)
-	if found == nil {
-		return 0, nil
-	}
-	return length - int64(found[0]), nil
 }
 
 // ClearDamage lets Redis try to load the data again.
