@@ -63,7 +63,8 @@ def server(text: str) -> Server:
 def verdict(text: str, asked: Sequence[Setting]) -> Verdict:
     try:
         answer = json.loads(text)
-        accepted = answer.get("accepted", {})
+        # After a fault, no server has started with the settings, so they have no values.
+        accepted = {} if "faults" in answer else answer.get("accepted", {})
         settings = []
         for each in asked:
             name, _, kind = each.name.partition(" ")

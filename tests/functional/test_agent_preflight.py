@@ -120,7 +120,8 @@ def test_check_reports_server_error_for_each_invalid_setting(new_node: Node):
         "hertz: the server has no such setting",
         "activerehashing: argument must be 'yes' or 'no'",
     )
-    (fault,) = check(new_node, parse_settings("io-threads 0")).faults
+    beside_a_limit = parse_settings("io-threads 0\nclient-output-buffer-limit normal 1mb 0 0")
+    (fault,) = check(new_node, beside_a_limit).faults
     assert fault.startswith("io-threads: argument must be between 1 and")
 
 
@@ -141,6 +142,8 @@ def test_stock_redis_conf_is_accepted_without_charm_owned_settings(new_node: Nod
     # Its line for the port repeats the value in use.
     with pytest.raises(redis_conf.OptionError, match="remove bind, protected-mode, daemonize"):
         parse_settings(shipped)
+    if server_image.version().is_at_least(valkey=(8, 1)):
+        shipped = shipped.replace("\ndynamic-hz yes", "")  # Valkey has dropped that setting.
     rest = parse_settings("\n".join(filter(is_free, shipped.splitlines())))
     assert len(check(new_node, rest).settings) == len(rest) > 30
 
