@@ -253,7 +253,7 @@ def test_redis_running_script_reports_busy(real_cluster: RealCluster):
     with pytest.raises(RefusedError) as busy:
         real_cluster.redis(host).view()
     assert busy.value.refusal is ErrorKind.OTHER
-    assert busy.value.reply.startswith("BUSY Redis is busy") and "SCRIPT KILL" in str(busy.value)
+    assert busy.value.reply.startswith("BUSY ") and "SCRIPT KILL" in str(busy.value)
     node.script_kill()
     wait_until(lambda: not is_busy(node), "the script has ended")
     node.config_set("busy-reply-threshold", 5000)

@@ -4,6 +4,7 @@
 """The pod agent bounds the buffers of clients by the container's memory limit."""
 
 import contextlib
+import re
 import socket
 
 import pytest
@@ -12,7 +13,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.values.server_setup import Setting, Setup, SetupView
-from tests.functional.helpers.pod_agent import ClusterFactory, start_single, wait_for_log
+from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, wait_until
 
 MIB = 2**20
@@ -101,7 +102,9 @@ def test_transaction_with_huge_reply_is_ended(node: Node):
         with pytest.raises(redis.ConnectionError):
             transaction.execute()
         assert client.info("memory")["used_memory_peak"] < MAXMEMORY
-    wait_for_log(node, "for overcoming of output buffer limits")
+    # Valkey 9.2 reaches the bound of all clients first.
+    closed = re.compile("for overcoming of output buffer limits|Evicting client")
+    wait_until(lambda: closed.search(node.log("redis")), "the log names the limit")
 
 
 @pytest.mark.extended

@@ -4,6 +4,7 @@
 """A starting replica may skip loading its local data and do a full sync instead."""
 
 import os
+import re
 import signal
 from collections.abc import Iterator
 
@@ -193,7 +194,9 @@ def test_later_full_sync_frees_old_data_in_the_background_and_leaves_no_snapshot
     freed = client.info()["lazyfreed_objects"]
     with client.pipeline() as batch:
         batch.replicaof("NO", "ONE").replicaof(primary.host, c.REDIS_PORT).execute()
-    wait_for_log(node, "dump.rdb is deleted")
+    # Valkey 9 makes that file the base of its AOF.
+    is_gone = re.compile("dump.rdb is deleted|Reused RDB file from primary sync")
+    wait_until(lambda: is_gone.search(node.log("redis")), "the file of the sync is gone")
     assert FROM_SOCKET not in node.log("redis") and not node.host_path(SNAPSHOT).exists()
     wait_until(lambda: client.info()["lazyfreed_objects"] > freed, "the old keys are freed")
 

@@ -82,6 +82,7 @@ def test_failed_replicated_command_is_logged_without_its_key(real_cluster: RealC
     diverging.config_set("replica-read-only", "yes").execute()
     primary.xgroup_createconsumer(SECRET, SECRET, SECRET)
 
-    wait_for_log(replica, "Latest backlog is")
+    # Valkey leaves the backlog out by itself.
+    wait_until(lambda: "backlog" in replica.log("redis"), "the replica logs the failure")
     assert "after processing the command 'xgroup|createconsumer'" in replica.log("redis")
     assert_no_data(replica)

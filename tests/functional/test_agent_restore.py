@@ -267,7 +267,7 @@ def test_invalid_backup_is_refused_and_data_is_untouched(single: Node):
     )
     assert "it is damaged" in reason(intact[:5000] + b"?" + intact[5001:])
     assert "cannot read the data of format REDIS0099\n" in reason(b"REDIS0099\xff" + bytes(8))
-    assert "cannot read the data of" in reason(intact.replace(b"REDIS00", b"REDIS09", 1))
+    assert "cannot read the data of" in reason(b"REDIS0099" + intact[9:])
     assert "are needed" in reason(intact, NO_ROOM_EXIT_CODE, size=10**15)
     head, key, end = b"REDIS0009\xfe", b"\x00\x01k\x01v", b"\xff" + bytes(8)
     assert "raise the option databases to 32" in reason(head + b"\x1f" + key + end)
@@ -331,7 +331,7 @@ def test_unrestorable_backup_is_detected_from_its_header(single: Node):
     assert "of memory, and Redis is limited to 1" in can_restore(single)[1]
     backup.write_bytes(b"nothing of the kind")
     assert can_restore(single) == (1, "it is not an RDB file\n")
-    backup.write_bytes(intact.replace(b"REDIS00", b"REDIS09", 1))
+    backup.write_bytes(b"REDIS0099" + intact[9:])
     assert "cannot read the data of" in can_restore(single)[1]
 
 
