@@ -148,7 +148,8 @@ newest: $(setup_done) ## The stories on the newest Redis and Valkey; needs micro
 	for image in $(NEWEST); do $(MAKE) --no-print-directory BIN=$(BIN) stories IMAGE=$$image; done
 
 memory-and-volumes: $(setup_done) ## The tests of memory and volumes, long tests included (ARGS)
-	LAB_COMPILED=1 $(PYTEST) -k "memory or volume or sizing" -n 2 $(BY_FILE) $(FUNCTIONAL) tests/lab $(ARGS)
+	LAB_COMPILED=1 $(PYTEST) -n auto $(BY_FILE) \
+		$(foreach name,memory volume,$(wildcard $(FUNCTIONAL)/test_*$(name)*.py tests/lab/test_*$(name)*.py)) $(ARGS)
 
 PART := all
 LONG_all := $(ALL)
