@@ -23,13 +23,13 @@ from msgspec.structs import replace
 import constants as c
 from core.values.pod import MemoryReport, SyncDelay
 from core.values.server_setup import Setting, Setup, SetupView
-from lab.client import cache
-from lab.images import image
 from lab.memory import MemoryLimit, remove_cgroups
 from tests.functional.helpers import chroot
+from tests.functional.helpers.images import FROM_DEBIAN
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single, wait_for_log
 from tests.functional.helpers.real_cluster import Node, wait_until
 from tests.unit.support.states import CREDENTIALS
+from trials import server_image
 
 MIB = 2**20
 LIMIT_MB = 256
@@ -81,12 +81,13 @@ def start(
     limit: Limiter,
     policy: str = "noeviction",
     persists: bool = False,
+    image: str = "",
 ) -> tuple[Node, MemoryLimit]:
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.config = replace(node.config, persistence="fast" if persists else "none")
     cgroup = limit(node, policy)
-    enforce(start_single(cluster), cgroup)
+    enforce(start_single(cluster, str(server_image.root(image))), cgroup)
     return node, cgroup
 
 
@@ -199,7 +200,8 @@ def test_maxmemory_follows_limit_and_option_unless_changed_by_hand(
 def test_fragmented_redis_evicts_more_or_refuses_writes(
     make_cluster: ClusterFactory, limit: Limiter, policy: str
 ):
-    node, _ = start(make_cluster, limit, policy)
+    """Debian's build cannot defragment, unlike those of the official images."""
+    node, _ = start(make_cluster, limit, policy, image="redis-7.0")
     client, pid = node.client(), node.pid("redis")
     keys = fragment(client)
     refused = 0
@@ -225,11 +227,8 @@ def test_fragmented_redis_evicts_more_or_refuses_writes(
 def test_build_that_can_defragment_accepts_writes_again(
     make_cluster: ClusterFactory, limit: Limiter
 ):
-    cluster = make_cluster(1)
-    (node,) = cluster.nodes.values()
-    node.config = replace(node.config, persistence="none")
-    cgroup = limit(node)
-    enforce(start_single(cluster, str(image("redis-7.2", cache()).root)), cgroup)
+    is_from_debian = server_image.selected() in (*FROM_DEBIAN, "charmed-redis", "redis-modules")
+    node, _ = start(make_cluster, limit, image="redis-7.2" if is_from_debian else "")
     client, pid = node.client(), node.pid("redis")
     fragment(client)
 
