@@ -42,6 +42,7 @@ type rewriteMemory struct {
 	started    sample        // what was known when the running rewrite began; zero if there is none that should fit
 
 	rewritingAt time.Time     // when a rewrite was last running or about to start
+	fittingAt   time.Time     // when one that should fit was last running
 	pause       time.Duration // before the next rewrite, if the last one has not freed the space
 	stoppedAt   time.Time     // when growth was last stopped
 	slowedAt    time.Time     // when writes were last slowed
@@ -229,6 +230,7 @@ func (t *tick) rewriteIfUseful(size int64) {
 		// The writes that Redis could not append would be in the new AOF twice.
 	case t.since(m.rewritingAt) >= m.pause:
 		m.rewritingAt, m.pause, m.started = t.now, nextVolumeRetry(m.pause), sample{diskBytes: size, aofBytes: v.FileBytes}
+		m.fittingAt = t.now
 		t.do(Action{Kind: RewriteAOF}.info("volume: the append-only file is rewritten to free space", "free_bytes", v.FreeBytes))
 	case m.pause <= rewriteGrace:
 		t.slowWritesIf(t.isRoomTight(size))
@@ -245,6 +247,7 @@ func (t *tick) keepRoomDuringRewrite(size int64) {
 		m.started = sample{diskBytes: size, aofBytes: v.FileBytes}
 	}
 	if m.started != (sample{}) {
+		m.fittingAt = t.now
 		spare := t.spareBeside(max(0, m.started.diskBytes-v.RewrittenBytes))
 		t.slowWritesIf(spare < min(v.FileBytes-m.started.aofBytes, 2*t.fullBelow()))
 	}

@@ -165,6 +165,25 @@ func TestWritesAreSlowedOnceTheyTakeTheRoomOfTheRewrite(t *testing.T) {
 	u.expect(SlowWrites)
 }
 
+func TestRewriteThatBarelyFitsDoesNotMakeTheVolumeFull(t *testing.T) {
+	for name, each := range map[string]struct {
+		freeMiB int64
+		after   time.Duration
+		isFull  bool
+	}{
+		"one request too many":       {31, 0, false},
+		"far too many":               {15, 0, true},
+		"the space has not returned": {31, rewriteGrace, true},
+	} {
+		u := withData(t, a, 300, 400)
+		u.expect(RewriteAOF)
+		u.Volume.FreeBytes, u.now = each.freeMiB<<20, u.now.Add(each.after)
+		if isFull := u.tick(nil).Memory.LacksVolume(); isFull != each.isFull {
+			t.Errorf("%s: full is %v", name, isFull)
+		}
+	}
+}
+
 func TestWritesAreSlowedForARewriteThatRedisHasBegun(t *testing.T) {
 	u := withData(t, a, 200, 400)
 	u.Redis.AOFRewriting = true

@@ -16,7 +16,7 @@ import (
 //	a third, and no rewrite fits            a replica replaces its AOF, if that frees space
 //	two ninths, and no rewrite fits         a primary hands over to a replica that has a quarter free
 //	a fifth, and no rewrite fits            a primary refuses what adds data
-//	config.FullBelow                        the unit lacks its volume
+//	config.FullBelow                        the unit lacks its volume; during a rewrite that should fit, at half of that
 //	an eighth of that                       the reserve file is deleted; without one, a replica stops before a write fails
 //
 // The reserve is for a volume that fills up between two ticks. It leaves room for the writes that Redis still has in memory, for
@@ -135,7 +135,11 @@ func (t *tick) fullBelow() int64 {
 }
 
 func (t *tick) lacksVolume() bool {
-	return t.Volume.FreeBytes < t.fullBelow() || t.Cluster.Persists() && t.awaitsVolumeRetry() || t.Memory.deletes.areUnstored
+	limit := t.fullBelow()
+	if t.since(t.Memory.volume.rewrite.fittingAt) < rewriteGrace && !t.Memory.LacksVolume() {
+		limit /= 2 // That rewrite may have fitted by less than one request, and is about to free its space.
+	}
+	return t.Volume.FreeBytes < limit || t.Cluster.Persists() && t.awaitsVolumeRetry() || t.Memory.deletes.areUnstored
 }
 
 // LacksVolume reports whether the volume was full or failing at the last decision.
