@@ -51,7 +51,8 @@ def sentinel_connections(client: redis.Redis) -> set[str]:
 @pytest.mark.parametrize(
     ("request_text", "clients"),
     [
-        pytest.param("GET value\r\n" * 10, 40, id="readers"),
+        # Newer servers send the reply to GET without a copy, which would need no memory.
+        pytest.param("GETRANGE value 0 -1\r\n" * 10, 40, id="readers"),
         pytest.param("GET value\r\n" * 400, 1, id="pipeline"),
         pytest.param("SUBSCRIBE news\r\n", 20, id="subscribers"),
     ],

@@ -444,6 +444,8 @@ def test_replica_buffer_takes_the_headroom_and_its_overflow_is_reported(
     client, pid = primary.client(), primary.pid("redis")
     fill(client, "record:", 1000, 100)
     client.config_set("rdb-key-save-delay", 100_000)
+    if server_image.version().is_at_least(redis=(8,)):
+        client.config_set("repl-rdb-channel", "no")  # Or the replica buffers the writes first.
     # The slow fork sends nothing, and the replica must not give up before the buffer is full.
     with replica.host_path(c.REDIS_CONF).open("a") as conf:
         conf.write("repl-timeout 3600\n")

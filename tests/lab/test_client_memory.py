@@ -17,11 +17,14 @@ import socket, sys, time, urllib.request
 password, readers = sys.stdin.read(), []
 for _ in range(100):
     readers.append(socket.create_connection(("127.0.0.1", 6379)))
-    readers[-1].sendall(f"AUTH {password}\\r\\nGET large\\r\\n".encode())
+    readers[-1].sendall(f"AUTH {password}\\r\\nGETRANGE large 0 -1\\r\\n".encode())
     time.sleep(0.05)  # In one burst, copying the replies could stall Redis.
 print(urllib.request.urlopen("http://127.0.0.1:9121/metrics").read().decode())
 """
-"""Clients that request a large value and never read it. Prints the metrics while they wait."""
+"""Clients that request a large value and never read it. Prints the metrics while they wait.
+
+Newer servers send the reply to GET without a copy, which would need no memory.
+"""
 
 
 def count_evictions_after_slow_reads(cluster: Cluster, unit: str) -> float:

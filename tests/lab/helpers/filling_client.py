@@ -65,9 +65,9 @@ def empty(client: redis.Redis, shape: str, count: int) -> list[int]:
 
 
 def overwrite(client: redis.Redis, _: str, count: int) -> int:
-    """Write each of ``count`` keys six times, and return how often Redis has refused that."""
+    """Write each of ``count`` keys four times, and return how often Redis has refused that."""
     refusals = 0
-    for number in range(6 * count):
+    for number in range(4 * count):
         value = b"%08d" % (number % count) + os.urandom(VALUE_BYTES - 8)
         while True:
             try:
