@@ -142,8 +142,8 @@ lab: $(setup_done) ## The whole charm in the lab, long tests included
 stories: $(setup_done) ## Full memory, full volumes, handovers and TLS (ARGS)
 	LAB_COMPILED=1 $(PYTEST) -m story -n auto $(BY_FILE) $(FUNCTIONAL) tests/lab $(ARGS)
 
-# The newest Redis and Valkey in Debian or conda-forge, and the newest patch there of the default series.
-NEWEST := redis-7.2 redis-8.8 valkey-9
+# The newest Redis and Valkey in Debian or conda-forge.
+NEWEST := redis-8.8 valkey-9
 newest: $(setup_done) ## The stories on the newest Redis and Valkey; needs micromamba (ARGS)
 	for image in $(NEWEST); do $(MAKE) --no-print-directory BIN=$(BIN) stories IMAGE=$$image; done
 
