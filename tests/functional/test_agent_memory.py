@@ -393,7 +393,7 @@ def test_replica_slows_its_primary_to_write_its_first_aof(
         replica.write_files()
         wait_for_log(replica, "writes are slowed")
         wait_until(lambda: report(replica) == MemoryReport(), "a rewrite has finished", 120)
-    assert "AOF rewrite finished successfully" in replica.log("redis")
+    wait_for_log(replica, "AOF rewrite finished successfully")
     assert replica.pid("redis") == pid
 
 

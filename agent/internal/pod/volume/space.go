@@ -73,7 +73,7 @@ var writeErrors = []string{
 	"Can't persist AOF for fsync error",
 	"Replica was unable to write command to disk",
 	"Opening the temp file needed for",
-	"Write error or short write writing to the DB dump file",
+	"to the DB dump file", // The start of this message differs in Valkey 9.2.
 	"Failed trying to sync the temp DB",
 	"Failed trying to rename the temp DB",
 }
