@@ -139,6 +139,10 @@ func (w *Watcher) Run(ctx context.Context, pid int, exited <-chan struct{}) {
 	}
 }
 
+// Valkey sends a large value by reference from these sizes on, unless they are 0. Such a reply counts for no limit while its
+// client does not read, so a slow subscriber could fill the container.
+const shareFromSetting, threadedShareFromSetting = "min-string-size-avoid-copy-reply", "min-string-size-avoid-copy-reply-threaded"
+
 // check observes Redis, decides, and updates its settings.
 func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 	w.cluster = w.cluster.Reload()
@@ -148,7 +152,7 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 	}
 	text := batch.Info(ctx, "clients", string(node.Memory), string(node.Persistence), string(node.Replication))
 	pairs := batch.Do(ctx, "CONFIG", "GET", maxMemorySetting, backlogSetting, bufferSetting, config.ClientBoundSetting, config.TenacitySetting,
-		syncDelaySetting, defragSetting, defragFromSetting, rewriteFromSetting)
+		syncDelaySetting, defragSetting, defragFromSetting, rewriteFromSetting, shareFromSetting, threadedShareFromSetting)
 	var err error
 	w.await(ctx, func() { _, err = batch.Exec(ctx) })
 	if text.Val() == "" || pairs.Val() == nil { // A refused purge, as during a load, is no reason to stop.
@@ -164,7 +168,13 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 	w.isManual = !w.own[maxMemorySetting].owns(found[maxMemorySetting], time.Now())
 	info := new(topology.ParseInfo(text.Val()))
 	d := w.act(ctx, info)
-	for name, value := range d.Settings.values() {
+	values := d.Settings.values()
+	for _, name := range []string{shareFromSetting, threadedShareFromSetting} {
+		if _, exists := found[name]; exists {
+			values[name] = "0"
+		}
+	}
+	for name, value := range values {
 		if err := w.update(ctx, client, name, found[name], value); err != nil {
 			return err
 		}
