@@ -119,7 +119,8 @@ func (t *tick) removeSnapshot() {
 func (t *tick) isFromSync(writtenAt time.Time) bool {
 	lastSave := int64(t.Redis.LastSave)
 	hasSaved := lastSave > t.Process.Started.Unix()+1 // Until its first save, Redis reports the second in which it started.
-	return !t.Redis.IsMaster() && writtenAt.After(t.Process.Started) && (!hasSaved || writtenAt.Unix() > lastSave)
+	// The clock of Redis is coarser than that of the files, so a save may date from the second before its file.
+	return !t.Redis.IsMaster() && writtenAt.After(t.Process.Started) && (!hasSaved || writtenAt.Unix() > lastSave+1)
 }
 
 func nextVolumeRetry(pause time.Duration) time.Duration {

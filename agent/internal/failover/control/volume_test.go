@@ -182,6 +182,7 @@ func TestSupersededSnapshotIsRemovedIfItIsFromASyncOrSpaceIsShort(t *testing.T) 
 		"a sync at the start":   {b, time.Millisecond, time.Second, 500 * mib, true},
 		"a sync after a save":   {b, time.Minute, 30 * time.Second, 500 * mib, true},
 		"saved on a replica":    {b, time.Minute, time.Minute, 500 * mib, false},
+		"saved a second before": {b, time.Minute + time.Second, time.Minute, 500 * mib, false},
 		"older than Redis":      {b, -time.Minute, 0, 500 * mib, false},
 		"copied to a primary":   {a, time.Minute, 0, 500 * mib, false},
 		"saved, space is short": {a, time.Minute, time.Minute, 63 * mib, true},
