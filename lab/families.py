@@ -4,7 +4,7 @@ import ipaddress
 import socket
 from typing import Literal
 
-Family = Literal["ipv4", "ipv6"]
+type Family = Literal["ipv4", "ipv6"]
 FAMILIES: tuple[Family, ...] = ("ipv4", "ipv6")
 CHOICES: dict[str, tuple[Family, ...]] = {
     "ipv4": ("ipv4",),

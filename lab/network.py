@@ -44,7 +44,7 @@ _LAST_POD = 250 * 254
 _DNS_TTL_S = 5
 _RECORDS = {"ipv4": (dnslib.QTYPE.A, dnslib.A), "ipv6": (dnslib.QTYPE.AAAA, dnslib.AAAA)}
 
-Upstream = Literal["nxdomain", "silent", "wildcard"]
+type Upstream = Literal["nxdomain", "silent", "wildcard"]
 
 
 class NetworkError(Exception):

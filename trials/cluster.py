@@ -49,7 +49,7 @@ class ClusterError(RuntimeError):
 
 TRIAL_ERRORS = (LabError, RuntimeError, OSError, WaitTimeout)
 """Errors that fail a trial without crashing the run. Clients raise ``RuntimeError``."""
-Reporter = Callable[[list[str]], None]
+type Reporter = Callable[[list[str]], None]
 """Receives the remaining problems after each poll, to display progress."""
 
 

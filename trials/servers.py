@@ -14,7 +14,7 @@ from typing import Any
 from lab.waiting import WaitTimeout, wait_until
 
 START_LIMIT_S = 30.0
-Spawn = Callable[..., "Popen[Any]"]
+type Spawn = Callable[..., "Popen[Any]"]
 _HTTP_GET = """
 import sys, urllib.request
 print(urllib.request.urlopen(sys.argv[1], timeout=10).read().decode())

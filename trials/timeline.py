@@ -48,7 +48,7 @@ def read_events(folder: Path) -> Iterator[Event]:
             stamp, _, text = line.partition(" ")
             for label, pattern in EVENT_PATTERNS:
                 if found := re.search(pattern, text):
-                    at_s = datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp()
+                    at_s = datetime.fromisoformat(stamp).timestamp()
                     yield Event(at_s, path.stem, _short(label.format(*found.groups())))
                     break
 

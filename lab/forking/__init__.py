@@ -3,8 +3,6 @@
 ``client.py`` and ``server.py`` run in the charm container, and use only the standard library.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

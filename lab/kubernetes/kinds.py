@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-Object = dict[str, Any]
+type Object = dict[str, Any]
 
 
 @dataclass(frozen=True)

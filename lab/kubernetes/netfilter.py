@@ -15,9 +15,9 @@ from dataclasses import dataclass
 
 from lab.families import socket_family
 
-Endpoint = tuple[str, int]
+type Endpoint = tuple[str, int]
 """An address and a TCP port."""
-Routes = Mapping[Endpoint, Sequence[Endpoint]]
+type Routes = Mapping[Endpoint, Sequence[Endpoint]]
 """Endpoints by Service address and port. An empty list refuses connections."""
 
 _NETLINK_NETFILTER = 12

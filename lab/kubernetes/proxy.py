@@ -35,7 +35,7 @@ DQLITE_POLL_S = 1.0
 _BURST = 2
 _IDLE_TICKS = 4
 
-Routes = dict[Endpoint, list[Endpoint]]
+type Routes = dict[Endpoint, list[Endpoint]]
 
 
 @dataclass(frozen=True)
@@ -50,8 +50,8 @@ class Slice:
     conditions: object = None
 
 
-Slices = Mapping[str, Slice]
-Receiver = Callable[[Slices], None]
+type Slices = Mapping[str, Slice]
+type Receiver = Callable[[Slices], None]
 
 
 class Clock:

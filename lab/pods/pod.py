@@ -28,7 +28,7 @@ _STOP_S = 10.0
 _ENTER = sandbox.CLONE_NEWNS | sandbox.CLONE_NEWPID | sandbox.CLONE_NEWNET | sandbox.CLONE_NEWUTS
 _POD_NUMBERS = itertools.count(1)
 
-Stream = int | IO[bytes] | None
+type Stream = int | IO[bytes] | None
 
 
 class Pod:

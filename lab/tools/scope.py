@@ -8,9 +8,9 @@ from typing import ClassVar
 from lab.model import Action, Application, DeliveredRelation, Hook, Model, Relation, Unit
 from lab.tools.args import Flags, ToolError
 
-Cache = dict[tuple[int, str], dict[str, str]]
+type Cache = dict[tuple[int, str], dict[str, str]]
 """Cached databags, keyed by relation ID and unit or application name."""
-Tool = Callable[[list[str], str], str]
+type Tool = Callable[[list[str], str], str]
 """A hook tool: takes arguments and stdin, and returns stdout."""
 
 

@@ -27,7 +27,7 @@ def parse_time(text: str | None) -> datetime | None:
         seconds = sum(float(number) * sizes[size] for number, size in parts)
         return datetime.now(UTC) + timedelta(seconds=seconds)
     try:
-        moment = datetime.fromisoformat(text.replace("Z", "+00:00"))
+        moment = datetime.fromisoformat(text)
     except ValueError:
         raise ToolError(f'expire time or duration "{text}" not valid') from None
     return moment if moment.tzinfo else moment.replace(tzinfo=UTC)

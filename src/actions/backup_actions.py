@@ -56,7 +56,7 @@ MAX_HISTORY_ROWS = 300
 The limit keeps each result below ``RESULT_LIMIT_BYTES``, even with the longest names.
 """
 
-Row = dict[str, str | int]
+type Row = dict[str, str | int]
 
 
 def create_backup(hook: Hook, _: ops.ActionEvent) -> dict[str, str]:
@@ -318,7 +318,7 @@ def _columns(head: list[str], rows: Sequence[Mapping[str, object]]) -> str:
     shown = ({**row, "application": _application(row)} for row in rows)
     cells = [head, *([str(row.get(key, "")) for key in head] for row in shown)]
     widths = [max(len(line[column]) for line in cells) for column in range(len(head))]
-    lines = [" | ".join(map(str.ljust, line, widths)).rstrip(" |") for line in cells]
+    lines = [" | ".join(map(str.ljust, line, widths, strict=True)).rstrip(" |") for line in cells]
     return "\n".join([lines[0], "-" * len(lines[0]), *lines[1:]])
 
 

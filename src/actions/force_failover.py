@@ -20,7 +20,7 @@ from errors import ActionError, RefusedError
 from loop.collect import collect
 from loop.reconciler import execute, schedule_hook
 
-Force = Callable[[str, bool], ForcedFailover]
+type Force = Callable[[str, bool], ForcedFailover]
 """Reports what the promotion of a host may lose, and promotes it if the flag is set."""
 
 

@@ -17,7 +17,7 @@ from errors import ActionError, AdapterError
 
 logger = logging.getLogger(__name__)
 
-Handler = Callable[[Hook, ops.ActionEvent], dict[str, str]]
+type Handler = Callable[[Hook, ops.ActionEvent], dict[str, str]]
 
 ON_LEADER: dict[str, Handler] = {
     "rotate-passwords": cluster_actions.rotate_passwords,

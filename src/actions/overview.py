@@ -61,7 +61,7 @@ COLUMNS = {
 }
 """The table heading for each row key."""
 
-Row = Mapping[str, str | int | None]
+type Row = Mapping[str, str | int | None]
 """Values by column; None if unknown."""
 
 
@@ -144,7 +144,9 @@ def status_table(found: Sequence[Row]) -> str:
 def _table(headings: Sequence[str], rows: Iterable[Sequence[str | int | None]]) -> str:
     lines = [headings, *(["-" if each is None else str(each) for each in row] for row in rows)]
     widths = [max(len(line[number]) for line in lines) for number in range(len(headings))]
-    return "\n".join("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
+    return "\n".join(
+        "  ".join(map(str.ljust, line, widths, strict=True)).rstrip() for line in lines
+    )
 
 
 def comparison_table(state: ClusterState, candidates: Iterable[Candidate]) -> str:
@@ -169,7 +171,7 @@ def _extent(vote: Candidate) -> str:
     return f"offset {vote.offset}" if vote.has == "offset" else vote.has
 
 
-FenceReply = tuple[str, ...] | RedisClientError
+type FenceReply = tuple[str, ...] | RedisClientError
 """A pod agent's reasons to refuse writes, or the error of the request for them."""
 
 

@@ -26,7 +26,7 @@ logger = logging.getLogger(__name__)
 
 _READS_AHEAD = 8
 
-Content = tuple[int, Iterable[bytes]]
+type Content = tuple[int, Iterable[bytes]]
 """The size and the blocks of a stored segment."""
 
 

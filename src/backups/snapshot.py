@@ -54,7 +54,7 @@ def create(job: Job) -> None:
         raise NameTakenError(messages.BACKUP_EXISTS)
     try:
         summary, transfer = _upload(job, name, expected_bytes)
-    except (JobError, WorkloadError, CancelledError):
+    except JobError, WorkloadError, CancelledError:
         _remove_unfinished(store, origin, [mark])
         raise
     manifest = replace(

@@ -150,7 +150,7 @@ def _certificates(text: str, name: str) -> list[x509.Certificate]:
 def _openssl_reads(block: str) -> bool:
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=block)
-    except (TypeError, ValueError, ssl.SSLError):
+    except TypeError, ValueError, ssl.SSLError:
         return False
     return True
 
@@ -192,7 +192,7 @@ def _check_path(
 
 
 def _now() -> datetime.datetime:
-    return datetime.datetime.now(datetime.timezone.utc)
+    return datetime.datetime.now(datetime.UTC)
 
 
 def _is_current(certificate: x509.Certificate) -> bool:
@@ -202,7 +202,7 @@ def _is_current(certificate: x509.Certificate) -> bool:
 def _has_key(certificate: x509.Certificate, key: PublicKeyTypes) -> bool:
     try:
         return certificate.public_key() == key
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return False
 
 
@@ -211,7 +211,7 @@ def _is_root(certificate: x509.Certificate) -> bool:
         certificate.verify_directly_issued_by(certificate)
     except InvalidSignature:
         return False
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         # The signature cannot be verified, for example because an old root CA uses SHA-1. Compare
         # only the names, since OpenSSL does not check a root's signature either.
         return certificate.issuer == certificate.subject
@@ -221,6 +221,6 @@ def _is_root(certificate: x509.Certificate) -> bool:
 def _signed_by(certificate: x509.Certificate, signer: x509.Certificate) -> bool:
     try:
         certificate.verify_directly_issued_by(signer)
-    except (ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm):
+    except ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm:
         return False
     return True

@@ -6,7 +6,7 @@
 import logging
 import textwrap
 from collections.abc import Callable, Iterable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import ops
 from charmlibs.interfaces.tls_certificates import (
@@ -130,7 +130,7 @@ class CertificateRequest(ops.Object):
         if not issued or list(map(_attributes_of, self._published())) != [self._wanted]:
             return False
         start, end = issued[0].certificate.validity_start_time, issued[0].certificate.expiry_time
-        return datetime.now(timezone.utc) < start + (end - start) * _RENEWAL_FRACTION
+        return datetime.now(UTC) < start + (end - start) * _RENEWAL_FRACTION
 
     def _refusal(self) -> str:
         for csr in self._published():

@@ -147,7 +147,7 @@ def _from_files(model: ops.Model) -> Material:
     missing = [name for name, text in zip(FILES, contents, strict=True) if not text.strip()]
     if missing:
         raise MaterialError(messages.NO_FILES.format(files=", ".join(missing)))
-    cert, key, ca = map(_blocks, contents, FILES, _LABELS)
+    cert, key, ca = map(_blocks, contents, FILES, _LABELS, strict=True)
     return check(cert, key, ca, FILES, False)
 
 

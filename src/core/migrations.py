@@ -20,7 +20,7 @@ from core.values.base import replace
 from core.values.exposure import ExposureRecord, configured_annotations
 from core.values.failover_quorum import Activation
 
-AppData = Callable[[str], str]
+type AppData = Callable[[str], str]
 """Returns a value of the peer application databag; empty if it has none."""
 
 OLDEST_PEER = 9

@@ -111,7 +111,7 @@ class ChangedUnits(Value):
         return " ".join((str(self.since_s), *self.hosts)) if self.hosts else ""
 
     @classmethod
-    def decode(cls, text: str) -> "ChangedUnits":
+    def decode(cls, text: str) -> ChangedUnits:
         since_s, *hosts = text.split() or ["0"]
         return cls(tuple(hosts), int(since_s))
 
@@ -307,16 +307,16 @@ class ClusterState(Value):
     def quorum_setting(self) -> int:
         return self.quorum + (c.READ_ONLY_QUORUM if self.suspends_failover else 0)
 
-    def with_pod(self, **changes: Any) -> "ClusterState":
+    def with_pod(self, **changes: Any) -> ClusterState:
         return replace(self, pod=replace(self.pod, **changes))
 
-    def with_volume(self, **changes: Any) -> "ClusterState":
+    def with_volume(self, **changes: Any) -> ClusterState:
         return replace(self, volume=replace(self.volume, **changes))
 
-    def with_tls(self, **changes: Any) -> "ClusterState":
+    def with_tls(self, **changes: Any) -> ClusterState:
         return replace(self, tls=replace(self.tls, **changes))
 
-    def with_passwords(self, **changes: Any) -> "ClusterState":
+    def with_passwords(self, **changes: Any) -> ClusterState:
         return replace(self, passwords=replace(self.passwords, **changes))
 
     @property

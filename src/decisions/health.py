@@ -33,7 +33,7 @@ def failing_primary(state: ClusterState) -> str | None:
     redis = state.redis.get(host) if host else None
     if redis is None or not redis.should_accept_writes:
         return None
-    is_short = state.shortages.get(str(host)) not in (None, *(each.value for each in SyncDelay))
+    is_short = state.shortages.get(str(host)) not in (None, *SyncDelay)
     return host if redis.fails_writes or is_short else None
 
 

@@ -38,7 +38,7 @@ def start_job(request: JobRequest) -> None:
     backup_process.save_report(request.first_report)
     JOB.start(request.encode())
     if request.work is not Work.RESTORE:
-        logger.info("Backup %s started by %s", request.name, request.work.value)
+        logger.info("Backup %s started by %s", request.name, request.work)
     else:
         kind = "Dry run" if request.is_dry_run else "Restore"
         logger.info("%s of %s started", kind, target_text(request.name))

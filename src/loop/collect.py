@@ -11,7 +11,6 @@ import logging
 import shutil
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 import constants as c
 import messages
@@ -44,7 +43,6 @@ from workload.agent_reports import HelpersStatus, RedisStatus, SentinelStatus
 from workload.redis_node import LoadingError
 
 logger = logging.getLogger(__name__)
-T = TypeVar("T")
 _SETTINGS_READ = (
     *("min-replicas-to-write", "replica-priority", "maxmemory", "port", c.MAX_LAG_SETTING),
     *(c.STANDBY_EPOCH_SETTING, c.LOGIN_SETTING, c.ROUTINE_REWRITE_SETTING, c.LACKS_VOLUME_SETTING),
@@ -456,7 +454,7 @@ def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
     return replace(state, failover_quorum=replace(view, report=report))
 
 
-def _read(ask: Callable[[], T], default: T) -> T:
+def _read[T](ask: Callable[[], T], default: T) -> T:
     """Return the result of a Pebble call, or the default if it fails."""
     try:
         return ask()

@@ -5,7 +5,7 @@
 
 import logging
 import time
-from typing import Any, TypeVar
+from typing import Any
 
 import constants as c
 import messages
@@ -21,7 +21,6 @@ from sentinel import Sentinel
 from workload.kubernetes import Kubernetes, KubernetesError
 
 logger = logging.getLogger(__name__)
-T = TypeVar("T", bound=k8s.Object)
 _MAX_PASSES = 4
 """A webhook or a controller may undo a change each time."""
 
@@ -32,7 +31,7 @@ def collect(
     """Read the objects; only the Services while one is to be closed, so that nothing delays it."""
     unread: dict[type[k8s.Object], k8s.Failure] = {}
 
-    def read(kind: type[T], **selection: Any) -> tuple[T, ...]:
+    def read[T: k8s.Object](kind: type[T], **selection: Any) -> tuple[T, ...]:
         if kind is not k8s.Service and (is_closing or time.monotonic() > deadline_s):
             unread[kind] = k8s.Failure(0, messages.WHY_OUT_OF_TIME)
             return ()

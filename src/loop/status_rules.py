@@ -11,9 +11,9 @@ from core import status_text
 from core.state import ClusterState
 from core.values.base import Value
 
-Text = Callable[[ClusterState], str | tuple[str, ...] | None]
+type Text = Callable[[ClusterState], str | tuple[str, ...] | None]
 """Returns a message, or its parts with the most important first; nothing if it does not apply."""
-_Found = tuple[type[ops.StatusBase], tuple[str, ...]]
+type _Found = tuple[type[ops.StatusBase], tuple[str, ...]]
 
 
 def parts_of(text: Text, state: ClusterState) -> tuple[str, ...]:

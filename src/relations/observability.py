@@ -58,7 +58,7 @@ def _relations_with_errors(hook: Hook) -> frozenset[int]:
 def _reports_invalid_jobs(event: str) -> bool:
     try:
         return bool(json.loads(event).get("scrape_job_errors"))
-    except (ValueError, AttributeError):
+    except ValueError, AttributeError:
         logger.warning("Invalid event from a metrics collector: %s", event)
         return False
 
@@ -83,7 +83,7 @@ def _url(text: str) -> str:
     """Return the URL of a Loki endpoint; empty if it is missing or invalid."""
     try:
         url = str(json.loads(text)["url"]) if text else ""
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         logger.warning("Invalid Loki endpoint: %s", text)
         return ""
     return url if url.startswith(("http://", "https://")) else ""

@@ -89,7 +89,7 @@ def _from_json(text: str) -> object:
     try:
         value = json.loads(text)
         json.dumps(value, ensure_ascii=False).encode()
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return value
 

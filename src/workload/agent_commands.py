@@ -33,7 +33,7 @@ _ERRORS = {NO_ROOM_EXIT_CODE: NoRoomError, 76: DumpAbortedError}
 _UCRED = struct.Struct("iII")
 """The PID, UID and GID of a socket's peer."""
 
-User = tuple[str, str]
+type User = tuple[str, str]
 """A user and a group."""
 
 
@@ -115,7 +115,7 @@ class AgentCommands:
         log_output(words[0], stderr.getvalue())
 
     @contextlib.contextmanager
-    def exchange(self, command: str, environment: Mapping[str, str]) -> Iterator["Exchange"]:
+    def exchange(self, command: str, environment: Mapping[str, str]) -> Iterator[Exchange]:
         """Run a streaming command as the Redis user, without a timeout."""
         user, group = self.server_user()
         # Loopback works because the containers of a pod share a network namespace.

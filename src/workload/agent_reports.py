@@ -9,7 +9,7 @@ free text is shortened here.
 
 import logging
 import re
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 import msgspec
 from msgspec import Meta, Raw
@@ -32,14 +32,13 @@ from errors import WorkloadError
 
 logger = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 _REASON_LIMIT = 200
 _PROBLEM_LIMIT = 400
 _ABSENT = Raw(b"null")
 
 
-def decode(text: str | Raw, kind: type[T]) -> T:
+def decode[T](text: str | Raw, kind: type[T]) -> T:
     try:
         return msgspec.json.decode(text, type=kind)
     except (msgspec.DecodeError, UnicodeError, RecursionError) as e:
@@ -77,7 +76,7 @@ class _StatusFile(AgentReport):
     maintenance: Raw = _ABSENT
 
 
-def _section(text: Raw, kind: type[T]) -> T | None:
+def _section[T](text: Raw, kind: type[T]) -> T | None:
     """Decode a part of a status, if present. An invalid one is logged, and hides no other."""
     try:
         return None if text == _ABSENT else decode(text, kind)

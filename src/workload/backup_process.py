@@ -201,7 +201,7 @@ def _entries(text: str) -> list[LogEntry]:
         try:
             level, message = json.loads(line)
             entries.append(LogEntry(int(level), str(message)))
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             unformatted.append(line)
     if crash := "\n".join(unformatted).strip():
         entries.append(LogEntry(logging.ERROR, crash[-_LOG_LIMIT:]))

@@ -8,7 +8,7 @@ import os
 import time
 from collections.abc import Callable, Mapping
 from concurrent import futures
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx2
 import lightkube
@@ -22,8 +22,6 @@ from core.values import kubernetes as k8s
 from errors import AdapterError
 from workload.parallel import in_background
 
-T = TypeVar("T")
-K = TypeVar("K", bound=k8s.Object)
 _RESOURCES: Mapping[type[k8s.Object], Any] = {
     k8s.StatefulSet: apps_v1.StatefulSet,
     k8s.Pod: core_v1.Pod,
@@ -40,7 +38,7 @@ class KubernetesError(AdapterError):
         self.failure = failure
 
 
-def _decode(found: Any, kind: type[K]) -> K:
+def _decode[K: k8s.Object](found: Any, kind: type[K]) -> K:
     parts = found.to_dict()
     fields = parts.get("status", {}) | parts.get("spec", {}) | parts["metadata"]
     return msgspec.convert(
@@ -60,7 +58,7 @@ class Kubernetes:
         self._client: lightkube.Client | None = None
         self._silence: k8s.Failure | None = None
 
-    def read(
+    def read[K: k8s.Object](
         self, kind: type[K], name: str = "", labels: Any = None, limit: int | None = None
     ) -> tuple[K, ...]:
         def request(client: lightkube.Client) -> tuple[K, ...]:
@@ -92,7 +90,7 @@ class Kubernetes:
             self._client = lightkube.Client(config, timeout=httpx2.Timeout(None), trust_env=False)
         return self._client
 
-    def _call(
+    def _call[T](
         self, request: Callable[[lightkube.Client], T], limit_s: float = c.KUBERNETES_READ_LIMIT_S
     ) -> T:
         if self._silence:

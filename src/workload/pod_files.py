@@ -339,7 +339,7 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
 
 
 @functools.cache
-def _template(name: str) -> "jinja2.Template":
+def _template(name: str) -> jinja2.Template:
     # Imported lazily: few hooks write files.
     import jinja2
 

@@ -5,7 +5,7 @@
 
 import itertools
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Self
 
 import redis
 
@@ -70,7 +70,7 @@ class FakePipeline:
         self._client = client
         self._commands: list[tuple[Any, ...]] = []
 
-    def __enter__(self) -> FakePipeline:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

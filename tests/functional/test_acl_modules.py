@@ -46,7 +46,7 @@ MODULES = {
 """Stubs of two modules of the ``redis:8`` image, and of one unknown module."""
 ALL = {name.lower() for commands in MODULES.values() for name in commands}
 TENANT_COMMANDS = {"ft.search", "ft.sugadd", "json.get"}
-Start = Callable[..., AbstractContextManager[redis.Redis]]
+type Start = Callable[..., AbstractContextManager[redis.Redis]]
 
 
 @pytest.fixture(scope="module")

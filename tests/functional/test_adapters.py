@@ -32,7 +32,7 @@ from tests.functional.helpers.real_cluster import (
 from workload.parallel import query_all
 from workload.redis_node import RedisNode
 
-AnyCluster = Cluster | RealCluster
+type AnyCluster = Cluster | RealCluster
 
 
 def move_primary(cluster: AnyCluster, target: str) -> None:

@@ -33,7 +33,7 @@ from trials import server_image
 
 MIB = 2**20
 LIMIT_MB = 256
-Limiter = Callable[..., MemoryLimit]
+type Limiter = Callable[..., MemoryLimit]
 EACH = "for n = ARGV[1], ARGV[2] - 1 do redis.call({}) end"
 """A script that runs a command for each ``n`` in a range."""
 UPDATE = EACH.format("'SETRANGE', 'record:' .. n, 0, 'y'")

@@ -23,7 +23,7 @@ from tests.functional.helpers.pod_agent import switch_to_tls
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_for_port, wait_until
 
 KEYS = "celery, db1=celery, delayed, set, hash, stream, secret, empty, celery%06%163, db2=a%22b"
-Samples = dict[str, str]
+type Samples = dict[str, str]
 
 
 def serve(node: Node, keys: str = "", scheme: str = "redis") -> None:

@@ -26,7 +26,7 @@ from trials import server_image
 from workload import node_users, preflight
 
 SEARCH, AUXILIARY = f"{c.CONFIG_DIR}/redisearch.so", f"{c.CONFIG_DIR}/auxiliary.so"
-Start = Callable[..., Node]
+type Start = Callable[..., Node]
 
 
 @pytest.fixture

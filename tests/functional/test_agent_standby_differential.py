@@ -37,7 +37,7 @@ DEFECTS = dict.fromkeys(("redis-8.0", "redis-8.8"), UNSAFE_ON_REDIS_8)
 CAUSES = r"image|module|^\w+: ERR "
 """A pattern for valid refusal messages, which name an image, a module or a failed command."""
 
-Fault = Callable[[Pair], None]
+type Fault = Callable[[Pair], None]
 HARMLESS: tuple[Fault, ...] = (
     Pair.kill_link,
     Pair.overrun_backlog,

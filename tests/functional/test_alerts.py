@@ -335,7 +335,7 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
 }
 
 
-Case = tuple[Mapping[str, str], Mapping[int, list[str]]]
+type Case = tuple[Mapping[str, str], Mapping[int, list[str]]]
 """Samples by series, and the alerts that fire at certain minutes."""
 
 

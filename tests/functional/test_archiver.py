@@ -12,6 +12,7 @@ import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Self
 
 import pytest
 from msgspec.structs import replace
@@ -54,7 +55,7 @@ class RunningArchiver:
         self.archiver = archiver.Archiver(JobRequest(Work.BASE, settings, ORIGIN), self.agent)
         self.thread = threading.Thread(target=self.archiver.run, daemon=True)
 
-    def __enter__(self) -> RunningArchiver:
+    def __enter__(self) -> Self:
         self.thread.start()
         return self
 

@@ -31,7 +31,7 @@ pytestmark = pytest.mark.extended
 
 HOST = "127.0.0.2"
 RELATION = RelationView(1)
-Pod = tuple[Container, ClusterState]
+type Pod = tuple[Container, ClusterState]
 
 
 @pytest.fixture(scope="module", params=[HOST, "*.db.test"], ids=["issued", "from-files"])

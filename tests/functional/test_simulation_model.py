@@ -59,7 +59,7 @@ class Server(RedisServer):
         wait_until(is_reported, f"Sentinel reports {field} as {value}")
 
 
-Start = Callable[..., Server]
+type Start = Callable[..., Server]
 
 
 @pytest.fixture

@@ -9,6 +9,7 @@ import re
 import threading
 from collections import Counter
 from collections.abc import Iterator
+from typing import Self
 
 import pytest
 
@@ -32,7 +33,7 @@ class CommandLineRecorder:
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._watch, daemon=True)
 
-    def __enter__(self) -> CommandLineRecorder:
+    def __enter__(self) -> Self:
         self._thread.start()
         return self
 

@@ -11,7 +11,7 @@ import pytest
 from tests.lab.helpers.hook_tools import failed_tools
 from tests.lab.helpers.lab_cluster import APP, Cluster
 
-Make = Callable[..., Cluster]
+type Make = Callable[..., Cluster]
 COST: dict[str, Any] = {"tool_cost_ms": 5}
 
 

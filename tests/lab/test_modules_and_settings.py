@@ -19,7 +19,7 @@ pytestmark = pytest.mark.extended
 ADD, COUNT = "FT.SUGADD words hello 1", "FT.SUGLEN words"
 """RediSearch commands that write and read a key of a module data type."""
 IMAGE = {"redis-image": "redis-modules"}
-Make = Callable[..., Cluster]
+type Make = Callable[..., Cluster]
 
 
 def wait_for_reply(cluster: Cluster, command: str, text: str, status: str = "active") -> None:

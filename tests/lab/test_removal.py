@@ -33,7 +33,7 @@ EVERYTHING = {
 }
 EVERYTHING_LIMIT_S = 300.0
 """Timeout for the hooks of all relations at once, or for a backup that loads for two minutes."""
-Make = Callable[..., Cluster]
+type Make = Callable[..., Cluster]
 
 
 @pytest.fixture

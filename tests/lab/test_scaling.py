@@ -14,7 +14,7 @@ from trials.cluster import FORMING_LIMIT_S, limit_for
 
 pytestmark = pytest.mark.long
 
-Make = Callable[..., Cluster]
+type Make = Callable[..., Cluster]
 
 
 def scale_up(cluster: Cluster, units: int) -> None:

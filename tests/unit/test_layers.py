@@ -35,7 +35,7 @@ PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "de
 PURE_IMPORTS = {
     *("collections", "dataclasses", "enum", "functools", "itertools", "typing"),
     *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
-    *("base64", "bisect", "contextlib", "math", "msgspec", "typing_extensions", "urllib.parse"),
+    *("base64", "bisect", "contextlib", "math", "msgspec", "urllib.parse"),
 }
 """The only external imports allowed in pure modules; none does I/O."""
 IMPURE_CALLS = {"open", "now", "utcnow", "today"}

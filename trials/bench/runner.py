@@ -28,7 +28,7 @@ class Report:
     has_failed: bool = False
 
 
-Reports = Generator[Report]
+type Reports = Generator[Report]
 
 
 @dataclass(frozen=True)

@@ -161,7 +161,7 @@ def _drain(injector: Injector) -> None:
     log = b"\n".join(output for _, output in injector.logs.printed()).decode(errors="replace")
     if found := PRIMARY_EXIT.search(log):
         injector.log("the primary has stopped without a handover")
-        ago_s = time.time() - datetime.fromisoformat(found[1].replace("Z", "+00:00")).timestamp()
+        ago_s = time.time() - datetime.fromisoformat(found[1]).timestamp()
         injector.primary_exit_s = time.monotonic() - ago_s
 
 

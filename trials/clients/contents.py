@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from trials.clients.raw import Connection, Reply
 
-Parts = dict[str, str]
+type Parts = dict[str, str]
 """Fingerprints of a value's parts, keyed by the name used in difference reports."""
 
 _COUNTERS = ("entries-added", "max-deleted-entry-id")

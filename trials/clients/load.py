@@ -37,7 +37,7 @@ _SOURCE_PORTS = itertools.cycle(range(10_000, 26_000))
 """Taken in turn. For 10 s after a server has reset a connection, conntrack sends a new one from
 the same port to the same pod, wherever the Service points by then."""
 
-Command = tuple[str | bytes, ...]
+type Command = tuple[str | bytes, ...]
 
 
 @dataclass(frozen=True)

@@ -21,7 +21,7 @@ from redis.exceptions import OutOfMemoryError, RedisError
 
 from trials.clients import wire
 
-Task = Literal["fill", "slow-readers", "clean"]
+type Task = Literal["fill", "slow-readers", "clean"]
 PREFIX = "pressure:"
 MAX_KEYS = 1000
 KEY_BYTES = 1_000_000

@@ -76,7 +76,7 @@ class Randomizer(random.Random):
         return [commands[0], *self.sample(commands[1:], 2)]
 
 
-Draw = Callable[[Randomizer], Sequence[Command]]
+type Draw = Callable[[Randomizer], Sequence[Command]]
 
 
 @dataclass(frozen=True)

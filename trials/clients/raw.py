@@ -16,9 +16,9 @@ from redis.retry import Retry
 
 from trials.clients import wire
 
-Word = bytes | str | int | float
-Command = tuple[Word, ...]
-Reply = Any
+type Word = bytes | str | int | float
+type Command = tuple[Word, ...]
+type Reply = Any
 """A RESP2 reply: bytes, an integer, ``None``, or a list of replies."""
 
 

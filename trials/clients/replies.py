@@ -39,7 +39,7 @@ STYLES: dict[str, Sequence[str]] = {
 }
 """The commands that each kind of client repeats. ``plain`` reconnects for every request."""
 
-Reply = str | list["Reply"] | None
+type Reply = str | list[Reply] | None
 
 
 @dataclass(frozen=True)

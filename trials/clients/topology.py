@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import asdict, dataclass
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any, Protocol, Self
 
 from redis.exceptions import RedisError, ResponseError
 
@@ -174,7 +174,7 @@ class Probe:
         self._access = access or fetch_access(model, app)
         self._process: subprocess.Popen | None = None
 
-    def __enter__(self) -> Probe:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

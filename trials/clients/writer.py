@@ -32,7 +32,7 @@ from trials.clients.process import ClientProcess, Record, run_client
 RETRY_S = 0.05
 WAIT_MS = 300
 """The ``WAIT`` timeout; must be shorter than the socket timeout."""
-Mode = Literal["follow", "hold", "stay", "keep"]
+type Mode = Literal["follow", "hold", "stay", "keep"]
 _FIXED_ADDRESS_MODES: tuple[Mode, ...] = ("stay", "keep")
 
 

@@ -49,7 +49,7 @@ HPEXPIREAT hash {LATER_MS} FIELDS 1 a
 VADD vectors VALUES 2 1 0 a
 FUNCTION LOAD "{LIBRARY.format(1)}"
 """
-Start = Callable[..., Server]
+type Start = Callable[..., Server]
 
 
 def run(server: Server, script: str) -> None:

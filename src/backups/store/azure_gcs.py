@@ -7,7 +7,7 @@ import contextlib
 import re
 from collections.abc import Callable, Iterable, Iterator
 from datetime import timedelta
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from obstore.exceptions import BaseError
 from obstore.store import AzureStore, GCSStore
@@ -25,8 +25,6 @@ _BATCH_STATUS = re.compile(r"Bulk delete request failed.*: (.*) \(code: (\d{3})\
 """Azure deletes are batches. The response is 202, and contains the status of each deletion."""
 _SYSTEM_MESSAGE = re.compile(r'(?:message|error): "([^"]+)"')
 _TLS_PROBLEM = re.compile(r"(InvalidCertificate|InvalidMessage|AlertReceived)\(([\w\s(]+)")
-
-T = TypeVar("T")
 
 
 class AzureOrGcsBucket:
@@ -84,7 +82,7 @@ class AzureOrGcsBucket:
     def abort_uploads(self, key: str) -> None:
         """Do nothing: obstore cannot abort an upload."""
 
-    def _request(self, call: Callable[[], T]) -> T:
+    def _request[T](self, call: Callable[[], T]) -> T:
         def attempt() -> T:
             with self._store_errors():
                 return call()
@@ -127,7 +125,7 @@ class AzureOrGcsBucket:
 
 
 def _client(
-    settings: AzureSettings | GcsSettings, retries: "RetryConfig", has_large_requests: bool
+    settings: AzureSettings | GcsSettings, retries: RetryConfig, has_large_requests: bool
 ) -> AzureStore | GCSStore:
     options: ClientConfig = {"allow_http": True, "timeout": _PART_LIMIT}
     if settings.route.certificates:

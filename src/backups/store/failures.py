@@ -7,7 +7,6 @@ import html
 import logging
 import re
 from collections.abc import Callable, Iterable
-from typing import TypeVar
 
 import tenacity
 
@@ -33,8 +32,6 @@ _PROTECTION_CODES = {
     "RetentionPolicyNotMet",
 }
 """Azure and Cloudflare R2 return these error codes with HTTP status 409, and Google with 403."""
-
-T = TypeVar("T")
 
 
 class StoreError(AdapterError):
@@ -66,7 +63,7 @@ class Refusal(Value):
     message: str
 
     @classmethod
-    def parse(cls, status: int, body: str, secrets: Iterable[str]) -> "Refusal":
+    def parse(cls, status: int, body: str, secrets: Iterable[str]) -> Refusal:
         code = element(body, "Code")
         message = element(body, "Message") if code else re.sub("<[^>]*>", " ", body)
         for secret in secrets:
@@ -105,7 +102,7 @@ class Retries:
         self.limit_s = limit_s
         self._is_down = False
 
-    def run(self, request: Callable[[], T]) -> T:
+    def run[T](self, request: Callable[[], T]) -> T:
         retrying = tenacity.Retrying(
             retry=tenacity.retry_if_exception_type(TransientError),
             stop=tenacity.stop_after_delay(0 if self._is_down else self.limit_s),

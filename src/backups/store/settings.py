@@ -31,8 +31,8 @@ _AZURE_SCHEMES = {"abfs": "http", "wasb": "http", "abfss": "https", "wasbs": "ht
 _HOST_STYLES = {"host", "virtual", "virtual-host", "virtual-hosted"}
 _AWS_REGION = r"[a-z]{2}(?:-[a-z]+)+-\d+"
 
-Info = Mapping[str, object]
-Proxies = Mapping[str, str]
+type Info = Mapping[str, object]
+type Proxies = Mapping[str, str]
 
 
 class Url(Value):
@@ -274,7 +274,7 @@ def _certificates(info: Info) -> str:
     for number, certificate in enumerate(certificates, 1):
         try:
             context.load_verify_locations(cadata=certificate)
-        except (TypeError, ValueError, ssl.SSLError):
+        except TypeError, ValueError, ssl.SSLError:
             raise StoreError(f"{name}: certificate number {number} is damaged") from None
     return "".join(certificates)
 

@@ -209,7 +209,7 @@ class AclRule(Value):
     is_from_operator: bool = False
     """True if the rules come from the ``users`` option rather than from a related application."""
 
-    def known_part(self, known: Collection[str]) -> "AclRule":
+    def known_part(self, known: Collection[str]) -> AclRule:
         """Return the rule without the commands and categories that are not in ``known``."""
         return replace(self, rights=_without(self.rights, lambda word: is_unknown(word, known)))
 

@@ -81,7 +81,7 @@ class Module(Value):
     commands: frozenset[str]
 
     @staticmethod
-    def of(name: str, version: int, commands: Iterable[str]) -> "Module":
+    def of(name: str, version: int, commands: Iterable[str]) -> Module:
         return Module(name, version, frozenset(each.lower() for each in commands))
 
 
@@ -97,7 +97,7 @@ class Server(Value):
     @staticmethod
     def of(
         commands: Iterable[str], categories: Iterable[str], modules: Iterable[Module]
-    ) -> "Server":
+    ) -> Server:
         """Build an instance from the replies to ``COMMAND LIST`` and ``ACL CAT``."""
         names = (*commands, *(f"@{each}" for each in ("all", *categories)))
         return Server(frozenset({ONE_DATABASE, *(each.lower() for each in names)}), tuple(modules))

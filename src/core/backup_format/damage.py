@@ -39,11 +39,11 @@ class Mark(Value):
         return f"{timelines.FOLDER}/{self.timeline}.{place}-{content}.damaged"
 
     @classmethod
-    def of(cls, segment: Segment, checksum: int | None) -> "Mark":
+    def of(cls, segment: Segment, checksum: int | None) -> Mark:
         return cls(segment.timeline, segment.first, segment.last, segment.until_ms, checksum)
 
     @classmethod
-    def named(cls, name: str) -> "Mark | None":
+    def named(cls, name: str) -> Mark | None:
         """Parse an object name; return None if it is not a mark's."""
         found = _MARK.fullmatch(name)
         if found is None:

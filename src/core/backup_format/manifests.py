@@ -50,11 +50,11 @@ class Manifest(Origin):
         return json.dumps({k.replace("_", "-"): v for k, v in asdict(self).items()}, indent=2)
 
     @classmethod
-    def decode(cls, text: str) -> "Manifest":
+    def decode(cls, text: str) -> Manifest:
         """Parse leniently, since the file may come from a later release or another tool."""
         try:
             found = dict(json.loads(text))
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             return cls()
         usable: dict[str, Any] = {}
         for each in fields(cls):

@@ -47,7 +47,7 @@ def plan(
         ends: pairs of a timeline and its last segment, oldest first.
         marks: the marks of damaged segments.
     """
-    scheduled = [each for each in backups if each.made_by == Work.SCHEDULE.value]
+    scheduled = [each for each in backups if each.made_by == Work.SCHEDULE]
     horizon_ms = _horizon_ms(retention, now_s, scheduled)
     bases = [each.base for each in backups if each.base]
     # Always keep the newest backups that contain keys. After a total data loss, retention could
@@ -79,7 +79,7 @@ def plan(
                     after = [each.name for each in period.bases if each.offset >= mark.last]
                     needed.update(after[:1])
             trimmed.append((timeline, first))
-    automatic = [each for each in backups[1:] if each.made_by == Work.BASE.value]
+    automatic = [each for each in backups[1:] if each.made_by == Work.BASE]
     old = outdated([each.backup_id for each in scheduled], retention, now_s)
     old += [each.backup_id for each in automatic if _time_ms(each) < horizon_ms]
     return Cleanup(tuple(trimmed), tuple(expired), tuple(n for n in old if n not in needed))

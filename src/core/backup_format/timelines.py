@@ -11,8 +11,7 @@ import functools
 import json
 import re
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from datetime import datetime, timezone
-from typing import TypeVar
+from datetime import UTC, datetime
 
 from msgspec import convert, to_builtins
 
@@ -28,12 +27,10 @@ MAX_FLUSHES = 1000
 _FORMAT = 1
 _SEGMENT = re.compile(r"(\d{1,19})-(\d{1,19})-(\d{1,14})-([0-9a-f]{40})", re.ASCII)
 
-T = TypeVar("T")
-
 
 def hour_folder(timeline: str, time_ms: int) -> str:
     """Return the hourly folder for segments that end at ``time_ms``."""
-    hour = datetime.fromtimestamp(time_ms // 1000, timezone.utc)
+    hour = datetime.fromtimestamp(time_ms // 1000, UTC)
     return f"{FOLDER}/{timeline}/{hour:%Y-%m-%dT%H}"
 
 
@@ -64,7 +61,7 @@ class Segment(Value):
         return f"{hour_folder(self.timeline, self.until_ms)}/{name}"
 
     @classmethod
-    def named(cls, timeline: str, name: str) -> "Segment | None":
+    def named(cls, timeline: str, name: str) -> Segment | None:
         """Parse an object name; return None if it is not a segment's."""
         found = _SEGMENT.fullmatch(name)
         if found is None or int(found[1]) >= int(found[2]):
@@ -88,7 +85,7 @@ class Flush(Value, omit_defaults=True):
     """The database of a ``FLUSHDB``, if known."""
 
 
-def thin_flushes(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
+def thin_flushes[T](flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
     """Shorten a list of FLUSHALL and FLUSHDB commands (oldest first) to ``most`` entries.
 
     ``kind_of`` groups the entries, for example by database. The largest group loses its oldest
@@ -161,7 +158,7 @@ class Timeline(Value):
                 return base.offset >= max(self.first, history.first)
         return False
 
-    def with_segment(self, segment: Segment, flushes: Sequence[Flush] = ()) -> "Timeline":
+    def with_segment(self, segment: Segment, flushes: Sequence[Flush] = ()) -> Timeline:
         """Return this timeline's metadata, updated to include a new segment.
 
         The caller must upload the metadata before the segment.
@@ -187,13 +184,13 @@ class Timeline(Value):
         return json.dumps({"format": _FORMAT, **fields})
 
     @classmethod
-    def decode(cls, text: str) -> "Timeline | None":
+    def decode(cls, text: str) -> Timeline | None:
         """Parse the metadata; return None if it is corrupt or has a newer format."""
         try:
             found = json.loads(text)
             is_complete = "histories" in found and "flushes" in found
             return convert(found, cls) if is_complete and found["format"] == _FORMAT else None
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             return None
 
 

@@ -68,7 +68,7 @@ class Config(Value):
         return self.persistence != "none"
 
 
-OptionValues = Mapping[str, str | int | float | bool | None]
+type OptionValues = Mapping[str, str | int | float | bool | None]
 """Raw option values by name, as Juju returns them."""
 
 POLICIES = (

@@ -4,7 +4,7 @@
 """Parses backup schedules and retention limits. Times are Unix times."""
 
 import re
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from core.values.base import Value
 
@@ -48,7 +48,7 @@ def _search(schedule: str, from_s: float, backwards: bool) -> int:
     # Imported lazily: only applications with a schedule need it.
     from cronsim import CronSim, CronSimError
 
-    start = datetime.fromtimestamp(int(from_s), timezone.utc)
+    start = datetime.fromtimestamp(int(from_s), UTC)
     try:
         return int(next(CronSim(schedule, start, reverse=backwards)).timestamp())
     except (CronSimError, StopIteration) as e:

@@ -4,11 +4,11 @@
 """Parses and formats timestamps, represented as Unix time in milliseconds."""
 
 import re
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 LATEST = "latest"
 """The restore target that means the latest restorable time."""
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
 _TIME = re.compile(
     r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(?:Z|UTC|([+-]\d\d(?::?[0-5]\d)?))?"
@@ -26,8 +26,8 @@ def parse_ms(text: str) -> int | None:
     if not found:
         return None
     try:
-        moment = datetime.fromisoformat(found[1] + (found[2] or "+00:00")).astimezone(timezone.utc)
-    except (ValueError, OverflowError):
+        moment = datetime.fromisoformat(found[1] + (found[2] or "+00:00")).astimezone(UTC)
+    except ValueError, OverflowError:
         return None
     return (moment - _EPOCH) // _MILLISECOND
 

@@ -17,7 +17,7 @@ from core.parsers import pem
 from core.values.base import Hidden, Value
 
 
-class Mode(enum.Enum):
+class Mode(enum.StrEnum):
     PLAIN = "plain"
     TLS = "tls"
     EITHER = "either"
@@ -156,7 +156,7 @@ class TlsRecord(Value):
         return json.dumps(fields, sort_keys=True)
 
     @classmethod
-    def decode(cls, text: str) -> "TlsRecord":
+    def decode(cls, text: str) -> TlsRecord:
         fields = json.loads(text)
         for name in ("authorities", "trusts"):
             fields[name] = tuple(fields[name])
@@ -179,7 +179,7 @@ class ClientPolicy(Value):
     authorities: Hidden[str] = ""
     """The clients' CAs, in PEM format."""
 
-    def admits_more_than(self, other: "ClientPolicy") -> bool:
+    def admits_more_than(self, other: ClientPolicy) -> bool:
         """Return whether this policy accepts any client that ``other`` rejects."""
         own, others = (
             set(pem.blocks(each.authorities, pem.CERTIFICATE, "tls-ca")) for each in (self, other)
@@ -190,7 +190,7 @@ class ClientPolicy(Value):
         return json.dumps({"authorities": self.authorities}) if self.is_on else ""
 
     @classmethod
-    def decode(cls, text: str) -> "ClientPolicy":
+    def decode(cls, text: str) -> ClientPolicy:
         return cls(True, json.loads(text)["authorities"]) if text else cls()
 
 

@@ -4,7 +4,7 @@
 """Names, progress reports and collected state of backups and restores."""
 
 import enum
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import messages
 from core.parsers import timestamps
@@ -18,13 +18,13 @@ _NAME = "%Y-%m-%dT%H:%M:%SZ"
 
 def name_at(time_s: float) -> str:
     """Return the backup name for a start time."""
-    return datetime.fromtimestamp(int(time_s), timezone.utc).strftime(_NAME)
+    return datetime.fromtimestamp(int(time_s), UTC).strftime(_NAME)
 
 
 def time_of(name: str) -> int | None:
     """Return the start time in a backup name, or None if the charm did not generate the name."""
     try:
-        return int(datetime.strptime(name, _NAME).replace(tzinfo=timezone.utc).timestamp())
+        return int(datetime.strptime(name, _NAME).replace(tzinfo=UTC).timestamp())
     except ValueError:
         return None
 
@@ -45,7 +45,7 @@ def size_text(size_bytes: int) -> str:
     return f"{size_bytes} B"
 
 
-class Work(str, enum.Enum):
+class Work(enum.StrEnum):
     """The kind of backup job. The values are stored in manifests."""
 
     BACKUP = "create-backup"
@@ -56,7 +56,7 @@ class Work(str, enum.Enum):
     LIST = "list"
 
 
-class JobState(str, enum.Enum):
+class JobState(enum.StrEnum):
     RUNS = "runs"
     LOADS = "loads"
     """The pod agent has received the backup. From here on, the agent finishes the restore even if
@@ -116,7 +116,7 @@ class Report(Record):
         """Whether a scheduled job is still checking if the store already has its backup."""
         return self.work is Work.SCHEDULE and self.state is JobState.RUNS and not self.text
 
-    def done(self, now_s: float) -> "Report":
+    def done(self, now_s: float) -> Report:
         """Return a copy of the report, marked as successful."""
         text = self._sentence(messages.RESTORED) if self.work is Work.RESTORE else ""
         if self.is_dry_run:
@@ -127,14 +127,14 @@ class Report(Record):
         text = "; ".join(filter(None, (text, self.warning)))
         return replace(self, state=JobState.DONE, text=text, ended_s=now_s)
 
-    def failed(self, reason: object, now_s: float, retry_after_s: float = RETRY_S) -> "Report":
+    def failed(self, reason: object, now_s: float, retry_after_s: float = RETRY_S) -> Report:
         form = messages.RESTORE_FAILED if self.work is Work.RESTORE else messages.BACKUP_FAILED
         text = self._sentence(messages.DRY_RUN_FAILED if self.is_dry_run else form, reason=reason)
         return replace(
             self, state=JobState.FAILED, text=text, ended_s=now_s, retry_s=now_s + retry_after_s
         )
 
-    def cancelled(self, now_s: float) -> "Report":
+    def cancelled(self, now_s: float) -> Report:
         return replace(self.failed(messages.JOB_CANCELLED, now_s), state=JobState.CANCELLED)
 
     def _sentence(self, form: str, **values: object) -> str:
@@ -142,7 +142,7 @@ class Report(Record):
         return text[0].upper() + text[1:]
 
 
-class RestorePhase(str, enum.Enum):
+class RestorePhase(enum.StrEnum):
     """The phase of a restore. The values must match the pod agent's."""
 
     FETCHING = "fetching"

@@ -8,11 +8,10 @@ They are msgspec's structs, because every hook would compile the methods of data
 
 import json
 from collections.abc import Hashable
-from typing import TYPE_CHECKING, Annotated, TypeVar
+from typing import TYPE_CHECKING, Annotated, Self, dataclass_transform, get_origin
 
 from msgspec import Meta, Struct, convert, field, to_builtins
 from msgspec.structs import astuple, fields
-from typing_extensions import Self, dataclass_transform
 
 if TYPE_CHECKING:
     # The type checker verifies the keywords of this function, but not those of msgspec's.
@@ -20,11 +19,10 @@ if TYPE_CHECKING:
 else:
     from msgspec.structs import replace as replace
 
-T = TypeVar("T")
-Hidden = Annotated[T, "hidden"]
+type Hidden[T] = Annotated[T, "hidden"]
 """The type of a field that is secret or long, and is left out of ``repr`` and so of the logs."""
-Name = Annotated[str, Meta(pattern=r"(?a)^[\w.-]{1,253}\Z")]
-Address = Annotated[str, Meta(pattern=r"(?a)^[\w.:\[\]-]{1,300}\Z")]
+type Name = Annotated[str, Meta(pattern=r"(?a)^[\w.-]{1,253}\Z")]
+type Address = Annotated[str, Meta(pattern=r"(?a)^[\w.:\[\]-]{1,300}\Z")]
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
@@ -33,8 +31,7 @@ class Value(Struct, frozen=True):
 
     def __repr__(self) -> str:
         # A digest of this text changes with the fields, so it must not outlast the pod.
-        marks = {each.name: getattr(each.type, "__metadata__", ()) for each in fields(self)}
-        names = (name for name in marks if "hidden" not in marks[name])
+        names = (each.name for each in fields(self) if get_origin(each.type) is not Hidden)
         shown = ", ".join(f"{name}={getattr(self, name)!r}" for name in names)
         return f"{type(self).__name__}({shown})"
 

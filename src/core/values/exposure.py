@@ -24,7 +24,7 @@ ANNOTATIONS_OF = {
 }
 """Maps each Service to the charm option that sets annotations for that Service only."""
 
-Annotations = Mapping[str, Mapping[str, str]]
+type Annotations = Mapping[str, Mapping[str, str]]
 """Annotations by Service (``PRIMARY`` or ``REPLICAS``). Services without any are omitted."""
 
 
@@ -56,7 +56,7 @@ def parse_annotations(text: str) -> str | None:
 def _parse_object(text: str) -> dict[str, str] | None:
     try:
         found = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     if not all(isinstance(value, str | int | float) for value in found.values()):
         return None

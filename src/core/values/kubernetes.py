@@ -11,7 +11,7 @@ from core.steps import Step
 from core.values.base import Value
 
 NAME_LABEL, ROLE_LABEL = "app.kubernetes.io/name", "role"
-Fields = Mapping[str, Any]
+type Fields = Mapping[str, Any]
 """JSON for a request. In a patch, None removes a field."""
 
 

@@ -14,7 +14,7 @@ PAUSES = (NO_PAUSE, "first", "all")
 """The values of the option ``pause-after-unit-refresh``."""
 
 
-class Phase(enum.Enum):
+class Phase(enum.StrEnum):
     """The phase of one pod's refresh."""
 
     REPLACING = "replacing"

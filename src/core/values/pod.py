@@ -11,7 +11,7 @@ from msgspec import Meta
 
 from core.values.base import Address, AgentReport, Name, Record, Value
 
-_Server = Annotated[str, Meta(pattern=r"(?a)^(Redis|Valkey) [\w.]{1,20}\Z")]
+type _Server = Annotated[str, Meta(pattern=r"(?a)^(Redis|Valkey) [\w.]{1,20}\Z")]
 
 
 class AofDamage(AgentReport):
@@ -67,7 +67,7 @@ class UndoneReplicaOf(AgentReport):
     """A full sync from ``address`` replaced the application's data."""
 
 
-class SyncDelay(enum.Enum):
+class SyncDelay(enum.StrEnum):
     """Why a full sync, an AOF rewrite or a snapshot has had to start over."""
 
     FORK = "fork"

@@ -14,7 +14,7 @@ from core.values.backups import name_at, size_text, target_text
 from core.values.base import Value
 
 
-class Outcome(str, enum.Enum):
+class Outcome(enum.StrEnum):
     """The outcome of a restore test. The values are persisted."""
 
     PASSED = "passed"
@@ -50,20 +50,20 @@ class RestoreTest(Value):
     @property
     def text(self) -> str:
         return messages.RESTORE_TEST.format(
-            outcome=self.outcome.value, time=name_at(self.began_s), details=self.details
+            outcome=self.outcome, time=name_at(self.began_s), details=self.details
         )
 
     def encode(self) -> str:
         return json.dumps(asdict(self))
 
     @classmethod
-    def decode(cls, text: str) -> "RestoreTest | None":
+    def decode(cls, text: str) -> RestoreTest | None:
         """Parse a result from JSON, ignoring unknown keys; return None if it is invalid."""
         try:
             found = convert(json.loads(text), cls)
             name_at(found.began_s)  # Raises if began_s is not a valid timestamp.
             return found
-        except (ValueError, OverflowError, OSError):
+        except ValueError, OverflowError, OSError:
             return None
 
 

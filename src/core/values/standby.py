@@ -84,7 +84,7 @@ class AgentSource(Source):
     the former source still accepts writes."""
 
 
-class Link(str, enum.Enum):
+class Link(enum.StrEnum):
     """State of the replication link from the source to the standby's primary."""
 
     DOWN = "down"
@@ -117,7 +117,7 @@ class SourceReport(AgentReport):
     """The Unix time up to which the standby has all of the source's writes, or 0 if unknown."""
 
 
-class SourceFence(str, enum.Enum):
+class SourceFence(enum.StrEnum):
     """How writes to the source Redis were stopped before its standby was promoted."""
 
     NONE = "none"

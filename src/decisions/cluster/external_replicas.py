@@ -3,7 +3,7 @@
 
 """Status messages about replication to or from Redis servers outside this application."""
 
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import messages
 from core.state import ClusterState
@@ -33,5 +33,5 @@ def replicaof_note(state: ClusterState) -> str | None:
     if undone is None:
         return None
     text = messages.REPLICAOF_COPIED if undone.copied else messages.REPLICAOF_UNDONE
-    time = datetime.fromtimestamp(undone.time_s, timezone.utc)
+    time = datetime.fromtimestamp(undone.time_s, UTC)
     return text.format(address=undone.address, time=f"{time:%H:%M:%S}")

@@ -3,7 +3,7 @@
 
 """Failovers without evidence: by ``force-failover``, or with ``failover-quorum=false``."""
 
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import constants as c
 import messages
@@ -58,5 +58,5 @@ def note(state: ClusterState) -> str | None:
     time_s = latest_s(state)
     if not time_s or state.now_s > time_s + SHOWN_S:
         return None
-    moment = datetime.fromtimestamp(time_s, timezone.utc)
+    moment = datetime.fromtimestamp(time_s, UTC)
     return messages.WRITES_MAY_BE_LOST.format(time=f"{moment:%H:%M}")

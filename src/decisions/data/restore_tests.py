@@ -94,7 +94,7 @@ def note(state: ClusterState) -> str | None:
     latest = state.restore_tests.latest
     if latest is None or latest.has_passed:
         return None
-    return messages.RESTORE_TEST_NOTE.format(outcome=latest.outcome.value, reason=latest.reason)
+    return messages.RESTORE_TEST_NOTE.format(outcome=latest.outcome, reason=latest.reason)
 
 
 def action_results(state: ClusterState) -> dict[str, str]:

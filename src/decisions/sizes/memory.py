@@ -9,8 +9,8 @@ from core.values.pod import SyncDelay
 from decisions.health import is_serving
 
 _SYNC_DELAYS = {
-    SyncDelay.FORK.value: messages.SYNC_LACKS_MEMORY,
-    SyncDelay.BUFFER.value: messages.SYNC_OVERFLOWS,
+    SyncDelay.FORK: messages.SYNC_LACKS_MEMORY,
+    SyncDelay.BUFFER: messages.SYNC_OVERFLOWS,
 }
 
 

@@ -33,7 +33,7 @@ from trials import processes
 from trials.ca import CertificateAuthority
 
 NOTICE = f"notify {c.NOTICE_KEY}"
-ClusterFactory = Callable[..., RealCluster]
+type ClusterFactory = Callable[..., RealCluster]
 RESOLVER_ENV = ("LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
 """The resolver environment that the pod agent sets for Redis and Sentinel."""
 KEYS = 4000

@@ -23,11 +23,11 @@ class Command(NamedTuple):
     words: str
 
 
-Rule = Callable[[Command], str | None]
+type Rule = Callable[[Command], str | None]
 """Returns a reply such as ``+OK``, or None to forward the command to the server.
 
 A rule may block. An empty reply closes the connection."""
-Edit = Callable[[Command, bytes], bytes]
+type Edit = Callable[[Command, bytes], bytes]
 """Rewrites a reply of the server."""
 
 

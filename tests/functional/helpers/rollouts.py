@@ -18,7 +18,7 @@ POD_S, REDIS_S = 20, 40
 ROUNDS = 3
 """Drains, a change of ``memory`` and a refresh."""
 
-Sample = tuple[str, dict[str, str], float]
+type Sample = tuple[str, dict[str, str], float]
 
 
 @dataclass(frozen=True)

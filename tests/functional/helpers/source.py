@@ -23,7 +23,7 @@ from workload import agent_reports
 
 SOURCE = Source(address=f"{EXTERNAL_HOST}:{c.REDIS_PORT}", user="mover", password="a pass#word")
 REPLICATION_RULES = ("+psync", "+replconf", "+ping", "+info")
-SourceFactory = Callable[..., RedisServer]
+type SourceFactory = Callable[..., RedisServer]
 
 
 def start_source(*options: str, port: int = c.REDIS_PORT, image: str = "") -> RedisServer:

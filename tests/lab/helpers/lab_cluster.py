@@ -10,7 +10,7 @@ import sys
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Self
 
 from lab import LabError, sandbox
 from lab.waiting import wait_until
@@ -84,7 +84,7 @@ class Cluster(cluster.Cluster):
         self._writers: Writers | None = None
         Cluster.running.append(self)
 
-    def __enter__(self) -> Cluster:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

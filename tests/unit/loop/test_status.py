@@ -208,7 +208,7 @@ def waits_for_evidence(**found) -> ClusterState:
     return replace(at_rest(), failover_quorum=QuorumView(report=report))
 
 
-Table = dict[str, list[tuple]]
+type Table = dict[str, list[tuple]]
 """By severity, rows of a message followed by the states that cause it."""
 
 FOREIGN = replace(

@@ -26,7 +26,7 @@ from tests.fakes import Cluster, FakeClient, FakeRedis, FakeSentinel
 _GUARD = "min-replicas-to-write"
 _SDOWN_GRACE_S = 6.0
 """How long the pod agent keeps a restarted primary fenced while a Sentinel reports it down."""
-Process = tuple[str, str]
+type Process = tuple[str, str]
 """A process name (``redis``, ``sentinel`` or ``agent``) and its host."""
 
 

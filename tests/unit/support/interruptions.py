@@ -17,7 +17,7 @@ import pytest
 from tests.unit.support.simulation import ClusterSimulation, Interruption
 
 SAMPLE_SIZE = 2
-Sweep = Callable[..., ClusterSimulation]
+type Sweep = Callable[..., ClusterSimulation]
 """The ``sweep`` fixture: ``interrupt_each_step`` for the sample, or for the rest."""
 _stable_apps: dict[int, bytes] = {}
 """Snapshots of stable applications, by number of units."""

@@ -25,7 +25,7 @@ from core.steps import (
 from decisions.cluster.failover import is_needed
 from decisions.health import is_primary, is_serving
 
-Rule = Callable[[ClusterState, tuple[Step, ...]], Iterator[str]]
+type Rule = Callable[[ClusterState, tuple[Step, ...]], Iterator[str]]
 
 
 def check(state: ClusterState, steps: tuple[Step, ...]) -> None:

@@ -14,7 +14,7 @@ from core.values.nodes import Logins
 from decisions.security.password_rotation import RemoveUsers, SetUsers, UsePassword, expected
 from tests.unit.support.juju_state import JujuState
 
-Required = dict[str, list[tuple[str, str]]]
+type Required = dict[str, list[tuple[str, str]]]
 """Pairs of user and password digest that nodes must accept, by container."""
 KINDS = (c.REDIS, c.SENTINEL)
 _SYSTEM_USERS = {user.listed for user in acl.TABLE}

@@ -12,7 +12,7 @@ from tests.unit.support.juju import Juju, host
 
 ACTIVE = testing.ActiveStatus()
 
-Deploy = Callable[..., Juju]
+type Deploy = Callable[..., Juju]
 
 
 def all_active(juju: Juju) -> bool:

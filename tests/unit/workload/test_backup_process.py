@@ -34,7 +34,7 @@ logging.root.handlers[0].setFormatter(backup_process.LogFormatter())
 """
 BEGUN = Report(Work.BACKUP, "first", 1.0)
 WORK = Process("work", "the_work")
-Start = Callable[[str], None]
+type Start = Callable[[str], None]
 
 
 @pytest.fixture

@@ -36,7 +36,7 @@ JUJU_SETTINGS: Mapping[str, Mapping[str, Any]] = {
 QUORUM_UNITS = 3
 PLAIN_CLIENT = "counter"
 
-Pair = tuple[tuple[str, Any], tuple[str, Any]]
+type Pair = tuple[tuple[str, Any], tuple[str, Any]]
 
 
 @dataclass(frozen=True)

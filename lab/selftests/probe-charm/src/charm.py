@@ -25,7 +25,7 @@ def main() -> None:
         sys.exit(subprocess.run(["/bin/sh", "-e", "-c", command], check=False).returncode)
 
 
-def shell(command: str) -> "subprocess.CompletedProcess[str]":
+def shell(command: str) -> subprocess.CompletedProcess[str]:
     """Run a shell command and capture its output."""
     return subprocess.run(["/bin/sh", "-c", command], capture_output=True, text=True, check=False)
 
