@@ -40,13 +40,12 @@ FUNCTIONAL := tests/functional
 LAB := tests/lab lab/selftests trials/selftests
 ALL := $(LAB) $(FUNCTIONAL) $(UNIT)
 USUAL_TESTS := not long and not extended
-SCRIPTS := dispatch src/wrong-python scripts/setup .ci/run $(wildcard trials/bin/*)
+SCRIPTS := dispatch src/wrong-python scripts/setup scripts/go-licenses .ci/run $(wildcard trials/bin/*)
 SHFMT := $(BIN)/shfmt -i 4 -ci
 # pyproject.toml disables pytest-operator for all other runs.
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 IN_PARALLEL := --no-print-directory --output-sync --jobs 2 BIN=$(BIN)
-TLS_FILES_FLAG := $(if $(TLS_FILES),--tls-files=$(TLS_FILES))
 SEED_FLAG := $(if $(SEED),--seed $(SEED))
 
 # No target is a file.
@@ -102,9 +101,8 @@ lint: $(tools_done) ## Lint the code and the docs
 	@if command -v actionlint >/dev/null; then actionlint; \
 		else echo "Skipping actionlint: it is not installed"; fi
 
-static: $(tools_done) ## Check the types of the source, and the charm also for the oldest base
+static: $(tools_done) ## Check the types of the source
 	$(BIN)/pyrefly check --python-interpreter-path $(BIN)/python
-	$(BIN)/pyrefly check --python-interpreter-path $(BIN)/python --python-version 3.10 src lib
 
 unit: $(tools_done) ## Python unit tests (ARGS)
 	$(PYTEST) -q -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)
@@ -195,8 +193,8 @@ controller: ## Install MicroK8s and Juju on this machine, and bootstrap; needs s
 	sudo snap install concierge --classic
 	sudo concierge prepare --preset microk8s --juju-channel $(or $(JUJU),3.6/stable)
 
-integration: $(setup_done) ## The packed charm on the current controller (TLS_FILES; ARGS: see tests/integration/conftest.py)
-	$(INTEGRATION) $(TLS_FILES_FLAG) $(ARGS)
+integration: $(setup_done) ## The packed charm on the current controller (ARGS: see tests/integration/conftest.py)
+	$(INTEGRATION) $(ARGS)
 
 ##@ Fault injection
 
@@ -283,8 +281,8 @@ bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss wit
 
 PACKED_NAME = $(or $(CHARM_NAME),$(shell sed -n 's/^name: //p' metadata.yaml))
 
-pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder, TLS_FILES=no, CHARM_NAME)
-	@$(PYTHON_M) scripts.pack --name "$(PACKED_NAME)" $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)") $(TLS_FILES_FLAG)
+pack: $(tools_done) ## Build the charm (OUTPUT=folder, CHARM_NAME)
+	@$(PYTHON_M) scripts.pack --name "$(PACKED_NAME)" $(if $(OUTPUT),--output "$(OUTPUT)")
 
 release-check: $(setup_done) ## The parts of the release check that this tree has not passed; hours (PARTS, ARGS=--list)
 	@BIN=$(BIN) $(PYTHON_M) scripts.release_check $(ARGS) $(PARTS)
@@ -292,7 +290,7 @@ release-check: $(setup_done) ## The parts of the release check that this tree ha
 release: $(tools_done) ## Upload the packed charms to Charmhub (CHARM_NAME, CHANNEL, CHARMCRAFT_AUTH)
 	$(PYTHON_M) scripts.release --name "$(PACKED_NAME)" --channel $(or $(CHANNEL),latest/edge) $(wildcard $(PACKED_NAME)_*.charm)
 
-lock: ## Update uv.lock and the requirements from pyproject.toml; needs uv (ARGS=--upgrade)
+lock: $(tools_done) ## Update uv.lock and the requirements from pyproject.toml (ARGS=--upgrade)
 	uv lock $(ARGS)
 	uv export --quiet --no-hashes --no-annotate --no-dev --output-file requirements.txt
 	uv export --quiet --no-hashes --no-annotate --output-file requirements-dev.txt

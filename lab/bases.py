@@ -10,6 +10,7 @@ import os
 import shutil
 import subprocess
 import sys
+import sysconfig
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -19,7 +20,12 @@ import yaml
 
 from lab import linux_calls
 
-PYTHONS = {"ubuntu@20.04": "3.8", "ubuntu@22.04": "3.10", "ubuntu@24.04": "3.12"}
+PYTHONS = {
+    "ubuntu@20.04": "3.8",
+    "ubuntu@22.04": "3.10",
+    "ubuntu@24.04": "3.12",
+    "ubuntu@26.04": "3.14",
+}
 """Python version by base."""
 
 OWN = ""
@@ -30,9 +36,14 @@ class BaseError(Exception):
     """The base is unknown, or its Python version is not installed."""
 
 
+def is_own(base: str) -> bool:
+    """Return whether the interpreter that runs the lab is also the Python of the base."""
+    return base == OWN or PYTHONS.get(base) == sysconfig.get_python_version()
+
+
 def interpreter(base: str = OWN) -> Path:
-    """Find the base's Python on PATH or in pyenv, or raise ``BaseError``."""
-    if base == OWN:
+    """Find the base's Python: the lab's own, on PATH or in pyenv. Or raise ``BaseError``."""
+    if is_own(base):
         return Path(sys.executable)
     if base not in PYTHONS:
         raise BaseError(f"unknown base {base!r}, expected one of {', '.join(PYTHONS)}")
@@ -66,7 +77,7 @@ def python_home(base: str, cache: Path) -> Path:
     """
     # Python 3.10 would link to the project's environment, which a non-root charm may not reach.
     python = interpreter(base).resolve()
-    digest = hashlib.sha256(f"{python}\n{sys.version if base == OWN else ''}".encode())
+    digest = hashlib.sha256(f"{python}\n{sys.version if is_own(base) else ''}".encode())
     digest.update(Path(linux_calls.__file__).read_bytes())
     home = cache / "pythons"
     home.mkdir(parents=True, exist_ok=True)

@@ -1,9 +1,10 @@
 """Builds a deployable charm directory, emulating ``charmcraft pack``.
 
 A packed charm contains the files listed in ``prime``, the metadata files, the packages from
-``requirements.txt`` in a flat ``venv`` directory, and charmcraft's ``dispatch``, which runs the
-entry point through its shebang with the container's ``python3``.
-Source: the ``charm`` plugin of charmcraft, https://canonical-charmcraft.readthedocs-hosted.com/
+``requirements.txt`` in ``venv``, and a ``dispatch``. The ``charm`` plugin makes ``venv`` a flat
+directory. The ``uv`` plugin makes it a virtual environment, and copies only ``src`` and ``lib``;
+here ``requirements.txt`` stands in for its lock file.
+Source: https://github.com/canonical/charmcraft/tree/main/charmcraft/parts/plugins
 """
 
 import contextlib
@@ -14,9 +15,10 @@ import py_compile
 import shutil
 import subprocess
 import sys
+import sysconfig
 import tempfile
 import zipfile
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from importlib.util import cache_from_source
 from pathlib import Path
@@ -24,7 +26,7 @@ from typing import Any
 
 import yaml
 
-from lab.bases import OWN, BaseError, interpreter, python_home
+from lab.bases import OWN, PYTHONS, BaseError, interpreter, is_own, python_home
 from lab.programs import program
 
 PRIMED = (
@@ -161,7 +163,8 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
         target: output directory. Its ``venv`` may be hard-linked to ``cache`` and must not be
             modified; pods mount it as the lower layer of an overlay.
         cache: cache directory for Python packages and recent ``override-build`` results.
-        base: the base to install packages for; ignored if the charm is already packed.
+        base: the base to install packages for. Ignored if the charm is already packed, or if its
+            ``platforms`` name only other bases.
 
     Raises:
         PackingError: ``source`` is not a charm, pip failed, or the base's Python is missing.
@@ -181,6 +184,7 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
         shutil.copytree(source, target, symlinks=True)
         _reset_mtimes(target)
         return
+    base = _build_base(source, base)
     requirements = source / "requirements.txt"
     content = requirements.read_text(encoding="utf-8") if requirements.exists() else ""
     packages = python_packages(content, cache, base)
@@ -188,6 +192,13 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
         _build_once(source, packages, target, cache, base)
     else:
         _build(source, packages, target, cache, base)
+
+
+def _build_base(source: Path, base: str) -> str:
+    """Return ``base``, or the charm's newest base if it cannot be packed for that one."""
+    platforms = _load(source / "charmcraft.yaml").get("platforms") or {}
+    declared = {name.partition(":")[0] for name in platforms if "@" in name}
+    return max(declared) if declared and base != OWN and base not in declared else base
 
 
 def _build_once(source: Path, packages: Path, target: Path, cache: Path, base: str) -> None:
@@ -229,7 +240,49 @@ def _digest(source: Path) -> str:
 def _build(source: Path, packages: Path, target: Path, cache: Path, base: str) -> None:
     part = _charm_part(source)
     target.mkdir(parents=True)
-    for name in dict.fromkeys((*part.get("prime", PRIMED), *DECLARED)):
+    if part.get("plugin") == "uv":
+        _build_with_uv(source, packages, target, cache, base)
+    else:
+        _copy(source, part.get("prime", PRIMED), target)
+        if (source / "dispatch").exists():
+            shutil.copy2(source / "dispatch", target / "dispatch")
+        else:
+            _write_dispatch(target / "dispatch", part.get("charm-entrypoint", "src/charm.py"))
+        shutil.copytree(packages, target / "venv", symlinks=True, copy_function=_link)
+        _override_build(part.get("override-build", ""), source, target, cache, base)
+    _copy(source, DECLARED, target)
+    _split_metadata(target)
+    for name, module in go_parts(source).items():
+        (target / "bin").mkdir(exist_ok=True)
+        shutil.copy2(program(module, name), target / "bin" / name)
+
+
+def _build_with_uv(source: Path, packages: Path, target: Path, cache: Path, base: str) -> None:
+    """Build a part with the ``uv`` plugin. Its ``override-build`` must add a ``dispatch``."""
+    part = _charm_part(source)
+    with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
+        installed = Path(scratch)
+        _copy(source, ("src", "lib"), installed)
+        version = PYTHONS.get(base, sysconfig.get_python_version())
+        shutil.copytree(
+            packages,
+            installed / f"venv/lib/python{version}/site-packages",
+            # pip's --target puts programs among the packages; the plugin deletes them.
+            ignore=lambda folder, _: ["bin"] if folder == str(packages) else ["__pycache__"],
+            copy_function=_link,
+        )
+        _override_build(part.get("override-build", ""), source, installed, cache, base)
+        for name in part.get("prime", os.listdir(installed)):
+            if not (installed / name).exists():
+                raise PackingError(f"{name} is in the prime list, but the build did not make it")
+            (installed / name).rename(target / name)
+    if not (target / "dispatch").exists():
+        raise PackingError("the lab packs a charm with the uv plugin only with its own dispatch")
+
+
+def _copy(source: Path, names: Iterable[str], target: Path) -> None:
+    """Copy those of the named files and directories that exist, without bytecode."""
+    for name in names:
         origin = source / name
         if origin.is_dir():
             ignore = shutil.ignore_patterns("__pycache__", "*.pyc")
@@ -237,24 +290,15 @@ def _build(source: Path, packages: Path, target: Path, cache: Path, base: str) -
         elif origin.exists():
             (target / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy2(origin, target / name)
-    _split_metadata(target)
-    if (source / "dispatch").exists():
-        shutil.copy2(source / "dispatch", target / "dispatch")
-    else:
-        _write_dispatch(target / "dispatch", part.get("charm-entrypoint", "src/charm.py"))
-    shutil.copytree(packages, target / "venv", symlinks=True, copy_function=_link)
-    for name, module in go_parts(source).items():
-        (target / "bin").mkdir(exist_ok=True)
-        shutil.copy2(program(module, name), target / "bin" / name)
-    _override_build(part.get("override-build", ""), source, target, cache, base)
 
 
 def _charm_part(source: Path) -> dict[str, Any]:
-    """Return the part in charmcraft.yaml that uses the ``charm`` plugin."""
+    """Return the part in charmcraft.yaml that uses the ``charm`` or the ``uv`` plugin."""
     parts = _load(source / "charmcraft.yaml").get("parts") or {}
     for name, part in parts.items():
-        if (part or {}).get("plugin", name) == "charm":
-            return part or {}
+        named = {"plugin": name, **(part or {})}
+        if named["plugin"] in ("charm", "uv"):
+            return named
     return {}
 
 
@@ -366,7 +410,7 @@ def python_packages(requirements: str, cache: Path, base: str = OWN) -> Path:
         python = interpreter(base)
     except BaseError as e:
         raise PackingError(str(e)) from e
-    own = f"{sys.version}\n{sys.base_prefix}" if base == OWN else str(python.resolve())
+    own = f"{sys.version}\n{sys.base_prefix}" if is_own(base) else str(python.resolve())
     home = cache / "packages"
     home.mkdir(parents=True, exist_ok=True)
     content = f"{own}\n{requirements}"

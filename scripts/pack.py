@@ -4,7 +4,7 @@
 """Pack the charm on this machine, without LXD.
 
 ``charmcraft pack`` builds only on the base itself, or in a container of it. This runs the same
-parts, builder and linters with the Python of the base and the Go of this machine.
+parts and linters with the Python, the uv and the Go of this machine.
 """
 
 import argparse
@@ -20,7 +20,6 @@ from pathlib import Path
 from unittest import mock
 
 import craft_parts
-import yaml
 from charmcraft import linters, parts, utils
 from charmcraft.models import Base
 from charmcraft.models.lint import CheckType, LintResult
@@ -32,9 +31,9 @@ from craft_platforms import DebianArchitecture
 from lab import bases
 
 ROOT = Path(__file__).parents[1]
-DEFAULT_BASE = "ubuntu@24.04"
-GLIBC = {"ubuntu@22.04": 35, "ubuntu@24.04": 39}
-"""Minor version of each base's glibc, which wheels link against."""
+BASE = "ubuntu@26.04"
+GLIBC = 43
+"""Minor version of the base's glibc, which wheels link against."""
 METADATA_FILES = ("metadata.yaml", "config.yaml", "actions.yaml")
 """Files that charmcraft copies unchanged into the prime directory."""
 CHARM_NAME = re.compile(r"[a-z][a-z0-9]*(-[0-9]*[a-z][a-z0-9]*)*")
@@ -45,20 +44,15 @@ class PackError(Exception):
     """Packing failed, and no charm file was written."""
 
 
-def pack(
-    source: Path, base: str, folder: Path, has_tls_files: bool = True, name: str = ""
-) -> Path:
-    """Pack the charm in ``source`` for a base into ``folder``, and return the file.
+def pack(source: Path, folder: Path, name: str = "") -> Path:
+    """Pack the charm in ``source`` into ``folder``, and return the file.
 
     Args:
-        has_tls_files: whether to declare the file resources, which Juju 4.0 confuses with images.
         name: the charm's name, instead of that in metadata.yaml.
 
     Raises:
-        PackError: the base or the name is invalid, Python is missing, or the build failed.
+        PackError: the name is invalid, Python is missing, or the build failed.
     """
-    if base not in GLIBC:
-        raise PackError(f"there is no base {base}: use {' or '.join(GLIBC)}")
     if name and not CHARM_NAME.fullmatch(name):
         raise PackError(
             f"{name} is no charm name: use lowercase words and hyphens, as in my-redis"
@@ -66,9 +60,9 @@ def pack(
     with tempfile.TemporaryDirectory(prefix="pack-") as scratch:
         work = Path(scratch)
         try:
-            python = bases.python_home(base, work)
+            python = bases.python_home(BASE, work)
         except bases.BaseError as e:
-            raise PackError(f"{e}: put it on PATH, or name another BASE") from e
+            raise PackError(f"{e}: put it on PATH") from e
         project_dir = _copy_project(source, work / "project")
         if name:
             rename(project_dir / "metadata.yaml", name)
@@ -76,14 +70,10 @@ def pack(
         prime = work / "prime"
         for file in METADATA_FILES:
             shutil.copy(project_dir / file, prime)
-        if not has_tls_files:
-            remove_file_resources(prime / "metadata.yaml")
-            # `make release` uploads only the files with the default name.
-            name += "-no-tls-files"
-        check_c_library(prime, base)
-        write_manifest(prime, base)
+        check_c_library(prime)
+        write_manifest(prime)
         folder.mkdir(parents=True, exist_ok=True)
-        target = folder / f"{name}_{base}-{_architecture()}.charm"
+        target = folder / f"{name}_{BASE}-{_architecture()}.charm"
         utils.build_zip(target, prime)
     return target
 
@@ -96,7 +86,7 @@ def _copy_project(source: Path, target: Path) -> Path:
 
 @contextmanager
 def _building_in(project_dir: Path, python: Path) -> Iterator[None]:
-    """Set the working directory, and the PATH on which the builder finds python3 and craftctl."""
+    """Set the working directory, and the PATH on which a build finds python3, uv and craftctl."""
     path = f"{python / 'bin'}:{Path(sys.executable).parent}:{os.environ['PATH']}"
     before = Path.cwd()
     os.chdir(project_dir)
@@ -120,7 +110,7 @@ def build(project_dir: Path, work: Path, python: Path) -> str:
 def _prime(project_dir: Path, work: Path) -> str:
     parts.setup_parts()
     project = PlatformCharm.from_yaml_file(project_dir / "charmcraft.yaml")
-    # Use the host's Go instead of the snap.
+    # Use the host's Go and uv instead of the snaps.
     without_snaps = {name: {**part, "build-snaps": []} for name, part in project.parts.items()}
     log = work / "build.log"
     try:
@@ -144,27 +134,19 @@ def rename(path: Path, name: str) -> None:
     path.write_text(re.sub(r"(?m)^name: .*", f"name: {name}", path.read_text()))
 
 
-def remove_file_resources(path: Path) -> None:
-    """Rewrite a metadata.yaml so that it declares only images."""
-    metadata = yaml.safe_load(path.read_text())
-    resources = metadata["resources"].items()
-    metadata["resources"] = {name: each for name, each in resources if each["type"] != "file"}
-    path.write_text(yaml.safe_dump(metadata, sort_keys=False))
-
-
-def check_c_library(prime: Path, base: str) -> None:
-    """Reject wheels that need a newer glibc than the base has; pip selects them for the host."""
+def check_c_library(prime: Path) -> None:
+    """Reject wheels that need a newer glibc than the base has; uv selects them for the host."""
     for library in prime.rglob("*.so"):
         versions = re.findall(rb"\0GLIBC_2\.(\d+)", library.read_bytes())
         needed = max(map(int, versions), default=0)
-        if needed > GLIBC[base]:
+        if needed > GLIBC:
             raise PackError(
-                f"{library.relative_to(prime)} needs glibc 2.{needed}, which {base} lacks: "
+                f"{library.relative_to(prime)} needs glibc 2.{needed}, which {BASE} lacks: "
                 "use `charmcraft pack`"
             )
 
 
-def write_manifest(prime: Path, base: str) -> None:
+def write_manifest(prime: Path) -> None:
     """Run charmcraft's linters and write manifest.yaml, from which Juju reads the base."""
     results = [checker().get_result(prime) for checker in linters.CHECKERS]
     errors = [f"{each.name}: {each.text}" for each in results if each.result == LintResult.ERROR]
@@ -178,7 +160,7 @@ def write_manifest(prime: Path, base: str) -> None:
     manifest = Manifest(
         charmcraft_started_at=datetime.now(UTC).isoformat(),
         analysis={"attributes": attributes},
-        bases=[Base.from_str_and_arch(base, [_architecture()])],
+        bases=[Base.from_str_and_arch(BASE, [_architecture()])],
     )
     content = manifest.model_dump(mode="json", by_alias=True, exclude_none=True)
     (prime / "manifest.yaml").write_text(utils.dump_yaml(content))
@@ -190,13 +172,11 @@ def _architecture() -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="make pack", description=__doc__)
-    parser.add_argument("--base", default=DEFAULT_BASE)
     parser.add_argument("--output", type=Path, default=Path(), help="the folder for the file")
-    parser.add_argument("--tls-files", choices=("yes", "no"), default="yes")
     parser.add_argument("--name", default="", help="instead of the name in metadata.yaml")
     args = parser.parse_args()
     try:
-        print(f"Packed {pack(ROOT, args.base, args.output, args.tls_files == 'yes', args.name)}")
+        print(f"Packed {pack(ROOT, args.output, args.name)}")
     except (PackError, OSError) as e:
         sys.exit(f"pack: {e}")
 

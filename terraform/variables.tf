@@ -6,7 +6,7 @@ variable "app_name" {
 }
 
 variable "base" {
-  description = "Base of the charm: ubuntu@22.04 or ubuntu@24.04. Null leaves the choice to Juju."
+  description = "Base of the charm: ubuntu@26.04. Null leaves the choice to Juju."
   type        = string
   default     = null
 }

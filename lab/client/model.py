@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from lab import images, sandbox, server_image
-from lab.bases import OWN, BaseError, base_of, python_home
+from lab.bases import BaseError, base_of, is_own, python_home
 from lab.client.errors import ActionResult, LabError
 from lab.client.faults import Faults
 from lab.client.kubectl import Kubectl
@@ -128,7 +128,7 @@ class Model(Kubectl, StatusQueries, Faults):
             target = charms / str(number)
             if not target.exists():
                 pack(source.absolute(), target, cache(), base)
-                if os.environ.get("LAB_COMPILED") and base == OWN:
+                if os.environ.get("LAB_COMPILED") and is_own(base):
                     add_compiled(target, cache())
                 return target
         raise AssertionError("unreachable")

@@ -31,9 +31,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("redis-k8s")
     group.addoption("--charm", help="a packed charm to test; by default it is packed first")
     group.addoption("--partners", help="a folder with the packed charms of helpers/partners.py")
-    group.addoption("--base", default=pack.DEFAULT_BASE, help="the base to pack the charms for")
     group.addoption(f"--{IMAGE}", help="the image to deploy, instead of the one in metadata.yaml")
-    group.addoption("--tls-files", choices=("yes", "no"), default="yes", help="as in make pack")
     group.addoption("--trust", action="store_true", help="deploy with trust")
     group.addoption("--client", choices=("jubilant", "operator"), default="jubilant")
     group.addoption("--juju", default="juju", help="the program that jubilant calls")
@@ -47,8 +45,7 @@ def charm(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     if given:
         assert Path(given).exists(), f"There is no packed charm at {given}"
         return Path(given).resolve()
-    option, folder = request.config.getoption, tmp_path_factory.mktemp("charm")
-    return pack.pack(ROOT, option("--base"), folder, option("--tls-files") == "yes")
+    return pack.pack(ROOT, tmp_path_factory.mktemp("charm"))
 
 
 @pytest.fixture(scope="module")
@@ -59,7 +56,7 @@ def partner_charms(
     if given := request.config.getoption("--partners"):
         return Path(given).resolve()
     folder = tmp_path_factory.mktemp("partners")
-    partners.pack_all(folder, request.config.getoption("--base"))
+    partners.pack_all(folder)
     return folder
 
 
@@ -71,13 +68,9 @@ def ca() -> CertificateAuthority:
 
 @pytest.fixture(scope="module")
 def tls_files(
-    ca: CertificateAuthority,
-    request: pytest.FixtureRequest,
-    tmp_path_factory: pytest.TempPathFactory,
+    ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory
 ) -> dict[str, str]:
     """The TLS file resources; pytest-operator can only attach resources given at deploy time."""
-    if request.config.getoption("--tls-files") == "no":
-        return {}
     return ca.issue(APP).write(tmp_path_factory.mktemp("tls"))
 
 

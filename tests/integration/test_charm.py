@@ -305,11 +305,7 @@ def test_memory_option_sets_the_limit_of_every_unit(cluster: Deployment, is_trus
     assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
 
 
-def test_toggling_tls_keeps_data(
-    cluster: Deployment, ca: CertificateAuthority, tls_files: dict[str, str]
-):
-    if not tls_files:
-        pytest.skip("This build has no file resources")
+def test_toggling_tls_keeps_data(cluster: Deployment, ca: CertificateAuthority):
     cluster.trust(ca.pem)
     for wanted in (True, False):
         cluster.switch_tls(wanted)

@@ -10,9 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from lab import Model, bases, packing, sandbox
+from lab import Model, packing, sandbox
 from lab.client import cache
-from scripts.pack import DEFAULT_BASE
 from tests.integration.helpers import partners
 from tests.lab.helpers.lab_cluster import ROOT
 
@@ -27,15 +26,6 @@ esac
 """
 
 
-def partners_base() -> str:
-    """Return the default base if its Python is installed, otherwise this machine's base."""
-    try:
-        bases.interpreter(DEFAULT_BASE)
-    except bases.BaseError:
-        return bases.OWN
-    return DEFAULT_BASE
-
-
 @pytest.mark.long
 @pytest.mark.real_processes
 @pytest.mark.very_long
@@ -47,7 +37,7 @@ def test_integration_tests_pass_with_jubilant_on_lab(tmp_path: Path):
     # Pack in advance, because the model's network cannot reach a package index.
     charm = tmp_path / "charm"
     packing.pack(ROOT, charm, cache())
-    partners.pack_all(tmp_path, partners_base())
+    partners.pack_all(tmp_path)
     model = Model(f"integration-{os.getpid()}")
     model.start()
     try:

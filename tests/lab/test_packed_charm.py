@@ -7,24 +7,13 @@ import os
 import shutil
 import subprocess
 import sys
-import zipfile
 from pathlib import Path
 
 import pytest
 
-from lab import bases
-from scripts.pack import DEFAULT_BASE
 from tests.lab.helpers.lab_cluster import ROOT, Cluster
 
 pytestmark = [pytest.mark.long, pytest.mark.real_processes]
-
-
-@pytest.fixture(autouse=True)
-def require_base_python():
-    try:
-        bases.interpreter(DEFAULT_BASE)
-    except bases.BaseError as e:
-        pytest.skip(str(e))
 
 
 def make_pack(project: Path, *variables: str) -> None:
@@ -43,17 +32,10 @@ def fail_over(charm: Path, folder: Path) -> None:
         assert cluster.primary() != former
 
 
-@pytest.mark.parametrize("tls_files", ["yes", "no"])
-def test_packed_file_fails_over_under_writes(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, tls_files: str
-):
+def test_packed_file_fails_over_under_writes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     empty = tmp_path / "empty"
-    make_pack(
-        ROOT, f"BIN={Path(sys.executable).parent}", f"OUTPUT={empty}", f"TLS_FILES={tls_files}"
-    )
+    make_pack(ROOT, f"BIN={Path(sys.executable).parent}", f"OUTPUT={empty}")
     (charm,) = empty.iterdir()
-    with zipfile.ZipFile(charm) as archive:
-        assert (b"cert-file" in archive.read("metadata.yaml")) == (tls_files == "yes")
     monkeypatch.chdir(empty)
     fail_over(charm, tmp_path)
 

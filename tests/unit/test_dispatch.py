@@ -147,13 +147,6 @@ def test_wrong_python_blocks_unit_with_remedy(packed: Path, running: str, do: st
     assert calls(packed) == [f"status-set blocked -- {text}"]
 
 
-def test_wrong_python_names_the_build_without_tls_files(packed: Path, packer: ModuleType):
-    packer.remove_file_resources(packed / "metadata.yaml")
-    pretend_python(packed, "3.12")
-    dispatch(packed, "hooks/upgrade-charm")
-    assert calls(packed)[0].endswith(" ./redis-k8s-no-tls-files_ubuntu@24.04-amd64.charm")
-
-
 def test_wrong_python_names_the_file_of_a_renamed_charm(packed: Path, packer: ModuleType):
     packer.rename(packed / "metadata.yaml", "acme-redis")
     pretend_python(packed, "3.12")

@@ -6,12 +6,13 @@
 import os
 import re
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
-from charmcraft import charm_builder, const, parts
+from charmcraft import const, parts
 from charmcraft.models.metadata import CharmMetadataLegacy
 from charmcraft.models.project import PlatformCharm
 
@@ -44,9 +45,8 @@ def test_charmcraft_accepts_metadata():
     assert CharmMetadataLegacy.unmarshal(metadata).name == "redis-k8s"
 
 
-def test_platforms_cover_each_base_and_architecture(project: PlatformCharm):
-    named = re.findall(r"base=(ubuntu\S+)", (ROOT / "src/wrong-python").read_text())
-    wanted = {f"{base}:{architecture}" for base in named for architecture in ("amd64", "arm64")}
+def test_platforms_cover_each_architecture(project: PlatformCharm):
+    wanted = {"ubuntu@26.04:amd64", "ubuntu@26.04:arm64"}
     built = {name: platform.build_for for name, platform in project.platforms.items() if platform}
     assert built == {name: [name] for name in wanted}
     assert project.base is None
@@ -98,9 +98,9 @@ def test_only_charm_files_are_packed(charm_part: dict):
 
 
 @pytest.mark.hooks
-def test_entry_point_is_executable(charm_part: dict):
+def test_entry_point_is_executable():
     # dispatch executes the file directly, and packing keeps the mode stored in git.
-    entry = charm_part["charm-entrypoint"]
+    entry = "src/charm.py"
     listed = subprocess.run(
         ["git", "ls-files", "--stage", entry], cwd=ROOT, capture_output=True, text=True, check=True
     )
@@ -117,11 +117,27 @@ def test_requirements_are_pinned():
     ] == []
 
 
-def test_requirements_are_complete_and_binary(charm_part: dict):
-    names = charm_builder.get_requirements_file_package_names(ROOT / "requirements.txt")
-    binary = charm_part["charm-binary-python-packages"]
-    assert set(binary) == names
-    charm_builder.validate_strict_dependencies(names, [], [], binary)
+def test_requirements_have_one_version_of_each_package():
+    for name in ("requirements.txt", "requirements-dev.txt"):
+        packages = re.findall(r"(?m)^([\w-]+)==", (ROOT / name).read_text())
+        assert packages == list(dict.fromkeys(packages))
+
+
+@pytest.mark.hooks
+@pytest.mark.parametrize(
+    ("name", "options"), [("requirements.txt", ["--no-dev"]), ("requirements-dev.txt", [])]
+)
+def test_requirements_match_lock(name: str, options: list[str]):
+    """The charm is packed from uv.lock, while the lab and the tests install these files."""
+    export = [sys.executable, "-m", "uv", "export", "--frozen", "--offline", "--no-cache"]
+    export += ["--no-hashes", "--no-annotate", "--no-header", *options]
+    exported = subprocess.check_output(export, cwd=ROOT, text=True)
+    assert exported == re.sub(r"(?m)^#.*\n", "", (ROOT / name).read_text())
+
+
+def test_lock_names_only_pypi():
+    hosts = set(re.findall(r"://([^/\"]+)", (ROOT / "uv.lock").read_text()))
+    assert hosts == {"pypi.org", "files.pythonhosted.org"}
 
 
 def test_dev_requirements_include_runtime_pins():

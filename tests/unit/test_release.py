@@ -70,7 +70,7 @@ def test_make_release_uploads_only_the_files_of_its_name(calls: Path, tmp_path: 
 
     for name in ("Makefile", "metadata.yaml"):
         (tmp_path / name).symlink_to(ROOT / name)
-    for name in ("redis-k8s", "acme-redis", "acme-redis-no-tls-files"):
+    for name in ("redis-k8s", "acme-redis", "acme-redis-other"):
         packed_charm(tmp_path / f"{name}_a.charm", name)
     assert make("acme-redis").returncode == make("").returncode == 0
     assert re.findall(r"upload (\S+)", calls.read_text()) == [
@@ -105,16 +105,14 @@ def test_workflow_packs_every_platform_with_its_python_on_its_architecture():
 
 
 @pytest.mark.parametrize("machine", ["x86_64", "aarch64"])
-def test_wheels_that_runner_may_choose_fit_oldest_base(machine: str, packer: ModuleType):
-    """Pip prefers the wheel for the newest C library that the runner has."""
+def test_each_package_has_wheel_for_base(machine: str, packer: ModuleType):
     wheels = re.findall(r"/([^/]+)\.whl", (ROOT / "uv.lock").read_text())
     pins = re.findall(r"(?m)^([\w-]+)==(\S+)", (ROOT / "requirements.txt").read_text())
     assert pins
     for name, version in pins:
         own = " ".join(w for w in wheels if w.startswith(f"{name.replace('-', '_')}-{version}-"))
-        needed = set(map(int, re.findall(rf"manylinux_2_(\d+)_{machine}", own)))
-        usable = [each for each in needed if each <= packer.GLIBC["ubuntu@24.04"]]
-        assert "none-any" in own or (usable and max(usable) <= min(packer.GLIBC.values())), name
+        needed = re.findall(rf"-(?:cp314|abi3)-\S*manylinux_2_(\d+)_{machine}", own)
+        assert "none-any" in own or any(int(each) <= packer.GLIBC for each in needed), name
 
 
 @pytest.mark.parametrize(

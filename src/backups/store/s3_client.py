@@ -37,8 +37,11 @@ _NO_FILES = {
     "config_file": (None, None, os.devnull, None),
     "credentials_file": (None, None, os.devnull, None),
 }
-_LOADER = Loader([Loader.BUILTIN_DATA_PATH], include_default_search_paths=False)
-"""Reads botocore's description of S3 once, and not from the home directory."""
+_LOADER = Loader(
+    [os.path.join(folder, "data") for folder in botocore.__path__],
+    include_default_search_paths=False,
+)
+"""Reads botocore's description of S3 once, from beside its archive and from nowhere else."""
 _DOCUMENTS = {
     "ListObjectsV2": "ListBucketResult",
     "ListMultipartUploads": "ListMultipartUploadsResult",

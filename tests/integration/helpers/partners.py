@@ -9,9 +9,9 @@ from pathlib import Path
 
 from charmcraft.utils import build_zip
 
-from lab import bases, packing
+from lab import packing
 from lab.client import cache
-from scripts.pack import ROOT, write_manifest
+from scripts.pack import BASE, ROOT, write_manifest
 
 COUNTER, CA_APP, PARTNER = "counter", "authority", "partner"
 SOURCES = {
@@ -22,18 +22,14 @@ SOURCES = {
 """Source directory by application name."""
 
 
-def pack_all(folder: Path, base: str) -> None:
-    """Pack each partner charm as ``APPLICATION.charm``.
-
-    Charms packed for this machine's own base (``bases.OWN``) run only in the lab.
-    """
+def pack_all(folder: Path) -> None:
+    """Pack each partner charm as ``APPLICATION.charm``."""
     for app, source in SOURCES.items():
         with tempfile.TemporaryDirectory() as scratch:
             built, prime = Path(scratch, "built"), Path(scratch, "prime")
-            packing.pack(source, built, cache(), base)
+            packing.pack(source, built, cache(), BASE)
             # Reset the modification times: the lab's are too old for the ZIP format.
             ignore = shutil.ignore_patterns("__pycache__")
             shutil.copytree(built, prime, ignore=ignore, copy_function=shutil.copy)
-            if base != bases.OWN:
-                write_manifest(prime, base)
+            write_manifest(prime)
             build_zip(folder / f"{app}.charm", prime)
