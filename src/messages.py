@@ -265,8 +265,6 @@ STORE_PROTECTED = (
     "retention or immutability policy"
 )
 MANY_STORES = "More than one backup storage integrator related; relate exactly one"
-OTHER_PYTHON = "Packed for Python {packed}, this pod has {running}: {do}"
-"""Duplicated in the ``wrong-python`` script, which sets this status."""
 NO_EVIDENCE = (
     "Writes are refused: no unit is known to have every write confirmed by WAIT. Choose one with "
     "the force-failover action"
@@ -469,6 +467,7 @@ REFRESHED_AHEAD = "Refreshed out of order: {units}"
 HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units}"
 ROLLBACK_IN_ACTION = "Rollback: see juju run {unit} status"
 ROLLBACK_IN_YAML = "Rollback: see juju status --format=yaml"
+ROLLBACK_NEEDS_BASE = "A rollback needs --base {base} --force-base"
 NO_ROLLBACK = "A rollback is no longer possible"
 PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"

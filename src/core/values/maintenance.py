@@ -38,6 +38,8 @@ class Refresh(AgentReport):
     pods: int
     old_image: str = ""
     """The Redis image from before the refresh; empty if the refresh does not change the image."""
+    old_base: str = ""
+    """The application's base before the refresh; empty if the refresh does not change it."""
     ahead: tuple[str, ...] = ()
     """The pods that got the new revision out of order, or while the refresh was paused."""
     without_hooks: tuple[str, ...] = ()

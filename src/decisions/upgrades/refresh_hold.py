@@ -83,8 +83,8 @@ def failure(state: ClusterState, refresh: Refresh, unit: str, cause: str) -> tup
     The cause may be too long to be shown, but that unit's own status has it.
     """
     failed = messages.REFRESH_FAILED.format(change=_title(refresh), unit=unit)
-    hint, *command = _rollback(state, refresh)
-    return failed, hint, cause, *_irregularities(state, refresh), *command
+    hint, *details = _rollback(state, refresh)
+    return failed, hint, cause, *_irregularities(state, refresh), *details
 
 
 def _progress(state: ClusterState, refresh: Refresh) -> tuple[str, ...]:
@@ -119,7 +119,12 @@ def _irregularities(state: ClusterState, refresh: Refresh) -> list[str]:
 def _rollback(state: ClusterState, refresh: Refresh) -> tuple[str, ...]:
     """Return a short hint, followed by the command if this unit knows it."""
     hint, command = _rollback_hint(state, refresh), _rollback_command(state, refresh)
-    return (hint, messages.TO_ROLL_BACK.format(command=command)) if command else (hint,)
+    if command:
+        return hint, messages.TO_ROLL_BACK.format(command=command)
+    if refresh.old_base and hint == messages.ROLLBACK_IN_YAML:
+        # The command that the hint points to is another revision's, which may omit the base.
+        return messages.ROLLBACK_NEEDS_BASE.format(base=refresh.old_base), hint
+    return (hint,)
 
 
 def _wait_reason(state: ClusterState, refresh: Refresh) -> str:
@@ -151,8 +156,10 @@ def _rollback_command(state: ClusterState, refresh: Refresh) -> str | None:
         return None
     revision = state.maintenance.charmhub_revision
     charm = "--path OLD_FILE" if revision is None else f"--revision {revision}"
+    # Juju keeps the application's base unless it is named. Juju 4 then also needs --force-base.
+    base = f" --base {refresh.old_base} --force-base" if refresh.old_base else ""
     image = f" --resource redis-image={refresh.old_image}" if refresh.old_image else ""
-    return f"juju refresh {state.app} {charm}{image}"
+    return f"juju refresh {state.app} {charm}{base}{image}"
 
 
 def action_results(state: ClusterState) -> dict[str, str]:
@@ -160,7 +167,7 @@ def action_results(state: ClusterState) -> dict[str, str]:
     refresh = state.maintenance.refresh
     if refresh is None:
         return {}
-    return {"rollback": _rollback_command(state, refresh) or _rollback_hint(state, refresh)}
+    return {"rollback": _rollback_command(state, refresh) or "; ".join(_rollback(state, refresh))}
 
 
 def check_results(state: ClusterState) -> dict[str, str]:

@@ -79,6 +79,16 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
     assert juju.action(2, "status")["rollback"] == IN_YAML
 
 
+def test_rollback_undoes_change_of_base(juju: Juju):
+    report(juju, refresh=refresh("paused") | {"oldBase": "ubuntu@24.04"})
+    flags = "--base ubuntu@24.04 --force-base"
+    command = f"juju refresh {APP} --path OLD_FILE {flags}"
+    shown = juju.update_status(0).unit_status.message
+    assert shown == f"Not refreshed yet. To roll back: {command} (+1 more)"
+    assert juju.action(0, "status")["rollback"] == command
+    assert juju.action(2, "status")["rollback"] == f"A rollback needs {flags}; {IN_YAML}"
+
+
 def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
     report(juju, refresh=refresh("copying", image="redis:7.2.16") | {"keepsCharm": True})
     assert juju.update_status(0).app_status == testing.MaintenanceStatus(

@@ -108,6 +108,7 @@ def test_helpers_status_is_decoded():
     service = {"leadsTo": H1, "error": "e", "forbidden": True}
     service |= {"hasExternal": True, "isPublic": True, "hasReplicas": True}
     refresh = {"phase": "paused", "pod": "a", "refreshed": ["b"], "pods": 3, "oldImage": "i"}
+    refresh |= {"oldBase": "u"}
     refresh |= {"ahead": ["c"], "withoutHooks": ["d"], "keepsCharm": True, "option": "memory"}
     maintenance = {
         "isForbidden": True,
@@ -122,7 +123,7 @@ def test_helpers_status_is_decoded():
     assert found.service == ServiceView(H1, "e", True, True, True, True)
     assert found.maintenance == MaintenanceView(
         is_forbidden=True,
-        refresh=Refresh(Phase.PAUSED, "a", ("b",), 3, "i", ("c",), ("d",), True, "memory"),
+        refresh=Refresh(Phase.PAUSED, "a", ("b",), 3, "i", "u", ("c",), ("d",), True, "memory"),
         stateful_set="uid",
         nodes={"a": "n"},
         is_model_spread=True,

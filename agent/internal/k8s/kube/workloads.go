@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -57,6 +58,23 @@ func (s PodSpec) CharmVersion() string {
 		if at := slices.Index(each.Args, "--charm-modified-version"); at >= 0 && at+1 < len(each.Args) {
 			return each.Args[at+1]
 		}
+	}
+	return ""
+}
+
+// Image returns the image of a container, or "" if the spec has no such container.
+func (s PodSpec) Image(container string) string {
+	found, _ := first(s.Containers, func(each Container) bool { return each.Name == container })
+	return found.Image
+}
+
+// Juju names the image of the charm container after the application's base. A risk or a digest may follow.
+var baseTag = regexp.MustCompile(`charm-base:([a-z]+)-([0-9.]+)`)
+
+// Base returns the Juju base of the charm container, such as "ubuntu@26.04", or "" if its image names none.
+func (s PodSpec) Base() string {
+	if found := baseTag.FindStringSubmatch(s.Image(CharmContainer)); found != nil {
+		return found[1] + "@" + found[2]
 	}
 	return ""
 }
@@ -143,12 +161,6 @@ func (p Pod) WhyUnschedulable() string {
 
 // Revision returns the StatefulSet revision that the pod was created from.
 func (p Pod) Revision() string { return p.Metadata.Labels[RevisionLabel] }
-
-// Image returns the image of a container, or "" if the pod has no such container.
-func (p Pod) Image(container string) string {
-	found, _ := first(p.Spec.Containers, func(each Container) bool { return each.Name == container })
-	return found.Image
-}
 
 // StatefulSet is a subset of the Kubernetes StatefulSet object.
 type StatefulSet struct {

@@ -121,9 +121,42 @@ func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); !reflect.DeepEqual(found, want) {
 		t.Errorf("%+v, want %+v", found, want)
 	}
-	pods[0].Metadata.Labels[resumedLabel], pods[1].Spec = "new", pods[0].Spec
-	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); found.Phase != Replacing || found.OldImage != "" {
-		t.Errorf("resumed, with the same image: %+v", found)
+	pods[0].Metadata.Labels[resumedLabel] = "new"
+	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); found.Phase != Replacing {
+		t.Errorf("resumed: %+v", found)
+	}
+}
+
+func TestRefreshNamesWhatItChangesAlsoBeforeAPodIsRefreshed(t *testing.T) {
+	spec := func(base, image string) kube.PodSpec {
+		return kube.PodSpec{Containers: []kube.Container{{Name: "charm", Image: base}, {Name: "redis", Image: image}}}
+	}
+	const noble, resolute = "ghcr.io/juju/charm-base:ubuntu-24.04", "ghcr.io/juju/charm-base:ubuntu-26.04"
+	for _, each := range []struct {
+		old         kube.PodSpec
+		image, base string
+	}{
+		{spec(resolute, "redis:8.0"), "", ""},
+		{spec(resolute, "redis:7.2"), "redis:7.2", ""},
+		{spec(noble, "redis:8.0"), "", "ubuntu@24.04"},
+		{spec("mirror:5000/charm-base:ubuntu-22.04@sha256:01", "redis:7.2"), "redis:7.2", "ubuntu@22.04"},
+		{spec("mirror:5000/charm-base:ubuntu-26.04", "redis:8.0"), "", ""},
+	} {
+		set := parse[kube.StatefulSet](t, `{
+			"spec": {"replicas": 2, "updateStrategy": {"rollingUpdate": {"partition": 1}}},
+			"status": {"currentRevision": "old", "updateRevision": "new"}}`)
+		set.Spec.Template.Spec = spec(resolute, "redis:8.0")
+		pod := func(name, revision string, spec kube.PodSpec) kube.Pod {
+			return kube.Pod{Metadata: kube.Metadata{Name: name, Labels: map[string]string{kube.RevisionLabel: revision}}, Spec: spec}
+		}
+		// The highest pod is still old, then missing, and then refreshed.
+		for _, highest := range [][]kube.Pod{{pod("db-1", "old", each.old)}, nil, {pod("db-1", "new", set.Spec.Template.Spec)}} {
+			pods := append([]kube.Pod{pod("db-0", "old", each.old)}, highest...)
+			found := newObservation(&config.Cluster{App: "db"}, set, pods, time.Time{}, nil).refresh()
+			if found.OldImage != each.image || found.OldBase != each.base {
+				t.Errorf("%+v, want %q and %q, from %+v", found, each.image, each.base, pods)
+			}
+		}
 	}
 }
 

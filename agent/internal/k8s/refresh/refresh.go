@@ -29,6 +29,8 @@ type Refresh struct {
 	WithoutHooks []string    `json:"withoutHooks,omitempty"`
 	Pods         int         `json:"pods"`
 	OldImage     string      `json:"oldImage"` // Redis image before the refresh; empty if it is unchanged
+	// OldBase is the application's base before the refresh; empty if it is unchanged.
+	OldBase string `json:"oldBase,omitempty"`
 	// KeepsCharm means that the pods are replaced without "juju refresh", for example after a change of their resources.
 	KeepsCharm bool `json:"keepsCharm,omitempty"`
 	// Option is the charm's option for which they are then replaced, if any.
@@ -38,9 +40,9 @@ type Refresh struct {
 // observation is the state of a refresh, together with the Kubernetes objects that the state was derived from.
 type observation struct {
 	rollout
-	set      kube.StatefulSet
-	oldImage string
-	listed   []kube.Pod // the application's pods; nil outside a refresh
+	set     kube.StatefulSet
+	oldSpec *kube.PodSpec // of the lowest pod that is not refreshed; nil if there is none
+	listed  []kube.Pod    // the application's pods; nil outside a refresh
 }
 
 // Reconcile updates the StatefulSet's update strategy, and returns that StatefulSet and the progress.
@@ -179,7 +181,6 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 	if seen.isOnDelete {
 		seen.partition = set.Spec.Replicas
 	}
-	var newImage string
 	for index, name := range set.PodNames(c.App) {
 		pod, exists := kube.FindPod(pods, name)
 		state := podState{name: name, isMissing: !exists, isTerminating: pod.IsTerminating(), isRefreshed: pod.Revision() == revision}
@@ -187,10 +188,8 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		case !exists:
 			// A missing pod counts as having the revision that it will be recreated with.
 			state.isRefreshed = seen.isFinished || seen.isOnDelete || index >= seen.partition
-		case state.isRefreshed:
-			newImage = pod.Image(kube.RedisContainer)
-		default:
-			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(kube.RedisContainer))
+		case !state.isRefreshed:
+			seen.oldSpec = cmp.Or(seen.oldSpec, &pod.Spec)
 			state.lacksHooks = seen.predatesRefresh(pod) && hasUniterStopped(pod, began)
 		}
 		if probes != nil {
@@ -213,12 +212,20 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		seen.holdsHighest = sizing.MayHold(set, highest, pods)
 	}
 	seen.awaitsCheck = sizing.NeedsRecheck(set, set.PodNames(c.App), pods)
-	// Omit the old Redis image if the refresh does not change the image. Until the first pod is refreshed, newImage is empty, so
-	// the image is assumed to change.
-	if seen.oldImage == newImage {
-		seen.oldImage = ""
-	}
 	return seen
+}
+
+// replaced returns the Redis image and the base of the old pods, each only if the refresh changes it. It compares them with the
+// template, because no refreshed pod may exist yet.
+func (o observation) replaced() (image, base string) {
+	old, template := o.oldSpec, o.set.Spec.Template.Spec
+	if old != nil && old.Image(kube.RedisContainer) != template.Image(kube.RedisContainer) {
+		image = old.Image(kube.RedisContainer)
+	}
+	if old != nil && old.Base() != template.Base() {
+		base = old.Base()
+	}
+	return image, base
 }
 
 // refresh returns the progress of the refresh, or nil if all pods are refreshed. It also returns nil if no agent is controlling
@@ -229,7 +236,8 @@ func (o observation) refresh() *Refresh {
 	if o.next() < 0 || o.partition < o.next() || o.awaitsCheck {
 		return nil
 	}
-	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}
+	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods)}
+	refresh.OldImage, refresh.OldBase = o.replaced()
 	if refresh.KeepsCharm = o.keepsCharm(); refresh.KeepsCharm {
 		refresh.Option = sizing.AwaitedOption(o.set, o.listed...)
 	}
