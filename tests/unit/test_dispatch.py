@@ -12,7 +12,6 @@ from types import ModuleType
 import pytest
 
 import constants as c
-import messages
 
 pytestmark = pytest.mark.hooks
 
@@ -20,6 +19,10 @@ ROOT = Path(__file__).parents[2]
 TAG = sys.implementation.cache_tag
 PATH = "src:src.zip:venv:venv/packages.zip"
 TRACED_PATH = f"{PATH}:venv/tracing.zip"
+BASE_FLAGS = "--base ubuntu@26.04 --force-base"
+WRONG_BASE = (
+    f"Wrong base: juju refresh cache --path ./redis-k8s_ubuntu@26.04-amd64.charm {BASE_FLAGS}"
+)
 
 
 @pytest.fixture
@@ -38,6 +41,7 @@ def packed(tmp_path: Path) -> Path:
         ("src/charm.py", 'echo "$PYTHONPATH"'),
         ("tools/status-set", calls),
         ("tools/action-fail", calls),
+        ("tools/uname", "echo x86_64"),
         ("tools/is-leader", 'echo "$LEADER"'),
         ("tools/relation-ids", 'case "$TRACED" in yes) echo charm-tracing:7 ;; esac'),
     ):
@@ -132,18 +136,20 @@ def pretend_python(packed: Path, running: str) -> None:
     python.chmod(0o755)
 
 
-@pytest.mark.parametrize(
-    ("running", "do"),
-    [
-        ("3.10", "juju refresh cache --path ./redis-k8s_ubuntu@22.04-amd64.charm"),
-        ("3.12", "juju refresh cache --path ./redis-k8s_ubuntu@24.04-amd64.charm"),
-        ("3.8", "there is a charm for ubuntu@22.04 and ubuntu@24.04 only"),
-    ],
-)
-def test_wrong_python_blocks_unit_with_remedy(packed: Path, running: str, do: str):
+@pytest.mark.parametrize("running", ["3.10", "3.12"])
+def test_wrong_python_blocks_unit_with_remedy(packed: Path, running: str):
     pretend_python(packed, running)
+    (packed / ".juju-charm").write_text("local:amd64/redis-k8s-3\n")
     assert dispatch(packed, "hooks/upgrade-charm") == ""
-    text = messages.OTHER_PYTHON.format(packed="3.99", running=running, do=do)
+    assert calls(packed) == [f"status-set blocked -- {WRONG_BASE}"]
+    assert len(WRONG_BASE.replace("cache", "a-name-of-18-chars")) <= c.STATUS_WIDTH
+
+
+def test_wrong_python_names_the_revision_of_charmhub(packed: Path):
+    pretend_python(packed, "3.12")
+    (packed / ".juju-charm").write_text("ch:amd64/redis-k8s-57\n")
+    dispatch(packed, "hooks/upgrade-charm")
+    text = f"Wrong base: undo the refresh, then juju refresh cache --revision 57 {BASE_FLAGS}"
     assert calls(packed) == [f"status-set blocked -- {text}"]
 
 
@@ -151,14 +157,13 @@ def test_wrong_python_names_the_file_of_a_renamed_charm(packed: Path, packer: Mo
     packer.rename(packed / "metadata.yaml", "acme-redis")
     pretend_python(packed, "3.12")
     dispatch(packed, "hooks/upgrade-charm")
-    assert calls(packed)[0].endswith(" ./acme-redis_ubuntu@24.04-amd64.charm")
+    assert " ./acme-redis_ubuntu@26.04-amd64.charm " in calls(packed)[0]
 
 
 def test_wrong_python_fails_action(packed: Path):
-    (packed / "venv/_m.cpython-399-x86_64-linux-gnu.so").touch()
+    pretend_python(packed, "3.12")
     assert dispatch(packed, "actions/switchover", JUJU_ACTION_NAME="switchover") == ""
-    (call,) = calls(packed)
-    assert call.startswith("action-fail -- Packed for Python 3.99")
+    assert calls(packed) == [f"action-fail -- {WRONG_BASE}"]
 
 
 def test_matching_python_starts_charm(packed: Path):
@@ -168,13 +173,10 @@ def test_matching_python_starts_charm(packed: Path):
 
 
 def test_remedy_names_arm64_charm_on_arm64(packed: Path):
-    (packed / "venv/_m.cpython-399-aarch64-linux-gnu.so").touch()
-    python = packed / "tools/python3"
-    python.unlink()
-    python.write_text("#!/bin/sh\necho Python 3.12.3\n")
-    python.chmod(0o755)
+    pretend_python(packed, "3.12")
+    (packed / "tools/uname").write_text("#!/bin/sh\necho aarch64\n")
     dispatch(packed, "hooks/upgrade-charm")
-    assert calls(packed)[0].endswith("redis-k8s_ubuntu@24.04-arm64.charm")
+    assert " ./redis-k8s_ubuntu@26.04-arm64.charm " in calls(packed)[0]
 
 
 @pytest.mark.parametrize("in_hook", [True, False])
