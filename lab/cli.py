@@ -11,6 +11,7 @@ from typing import Any, Protocol
 
 import yaml
 
+from lab import refresh_command
 from lab.client import LabError, Model
 from lab.client.kubectl import DRAIN_S
 from lab.images import ImageError
@@ -140,10 +141,8 @@ def _parser(program: str) -> argparse.ArgumentParser:
 
     text = "upgrade the charm with a rolling restart"
     refresh = add("refresh", _refresh, text, "app")
-    refresh.add_argument("charm_dir", nargs="?", help="path of the new charm")
-    refresh.add_argument("--path", help="alternative to charm_dir, as in Juju")
-    refresh.add_argument("--base", help="new base (default: keep the current one)")
-    refresh.add_argument("--config", action="append", default=[], metavar="K=V", help="an option")
+    refresh.add_argument("charm_dir", nargs="?", help="short for --path")
+    refresh_command.add_flags(refresh)
     add(
         "attach-resource", _attach, "attach a resource, name=file or name=image", "app", "resource"
     )
@@ -388,10 +387,8 @@ def _grant_secret(model: Model, args: argparse.Namespace) -> None:
 
 
 def _refresh(model: Model, args: argparse.Namespace) -> None:
-    charm = args.path or args.charm_dir
-    if charm is None:
-        raise LabError("refresh needs the path of a charm")
-    model.refresh(args.app, charm, args.base, config_flags(args.config))
+    args.path = args.path or args.charm_dir
+    refresh_command.run(model, args)
 
 
 def _attach(model: Model, args: argparse.Namespace) -> None:

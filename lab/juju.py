@@ -14,7 +14,7 @@ from typing import Any
 
 import yaml
 
-from lab import images
+from lab import images, refresh_command
 from lab.client import LabError, Model
 from lab.packing import PackingError
 from lab.values import config_arguments, config_flags, pairs
@@ -48,12 +48,10 @@ def _parser() -> argparse.ArgumentParser:
     deploy = add("deploy", _deploy, "charm", "app")
     deploy.add_argument("--num-units", type=int, default=1)
     deploy.add_argument("--trust", action="store_true")
-    refresh = add("refresh", _refresh, "app")
-    refresh.add_argument("--path", required=True)
-    for sub in (deploy, refresh):
-        sub.add_argument("--resource", action="append", default=[])
-        sub.add_argument("--config", action="append", default=[])
-        sub.add_argument("--base")
+    deploy.add_argument("--resource", action="append", default=[])
+    deploy.add_argument("--config", action="append", default=[])
+    deploy.add_argument("--base")
+    refresh_command.add_flags(add("refresh", refresh_command.run, "app"))
     add("attach-resource", _attach, "app", "resource")
     add("scale-application", _scale, "app").add_argument("scale", type=int)
     remove = add("remove-application", _remove, "app")
@@ -79,11 +77,6 @@ def _deploy(model: Model, args: argparse.Namespace) -> None:
         base=args.base,
         trust=args.trust,
     )
-
-
-def _refresh(model: Model, args: argparse.Namespace) -> None:
-    # --resource is ignored: the tests only pass the image that is already attached.
-    model.refresh(args.app, args.path, args.base, config_flags(args.config))
 
 
 def _attach(model: Model, args: argparse.Namespace) -> None:

@@ -205,6 +205,8 @@ class Model(Kubectl, StatusQueries, Faults):
         charm_dir: Path | str,
         base: str | None = None,
         config: Mapping[str, Any] | None = None,
+        resources: Mapping[str, str] | None = None,
+        force_base: bool = False,
     ) -> None:
         """Roll the pods of an application onto another revision of its charm.
 
@@ -212,11 +214,16 @@ class Model(Kubectl, StatusQueries, Faults):
             charm_dir: see ``deploy``. A source directory is packed for the application's base.
             base: new base. By default the current base is kept, regardless of the charm's.
             config: options to set in the same step.
+            resources: resources to attach in the same step; see ``deploy``.
+            force_base: Juju 4 refuses a new base without it.
         """
         found = self.status()["applications"].get(app, {})
         kept_base = found.get("base", "") if base is None else base
         packed = self._pack(Path(charm_dir), kept_base)
-        kept, made = self._resources(packed, {}, self._request("resources", app=app)["given"])
+        if unknown := sorted(set(resources or ()) - read_meta(packed).resources.keys()):
+            raise LabError(f'unrecognized resource "{unknown[0]}"')
+        attached = self._request("resources", app=app)["given"]
+        kept, made = self._resources(packed, resources or {}, attached)
         self._request(
             "refresh",
             app=app,
@@ -226,6 +233,7 @@ class Model(Kubectl, StatusQueries, Faults):
             base=kept_base,
             python=_python(kept_base),
             config=dict(config or {}),
+            force_base=force_base,
         )
 
     def attach_resource(self, app: str, name: str, value: str) -> None:

@@ -113,21 +113,27 @@ class Applications(Requests):
         base: str,
         python: str,
         config: dict,
+        force_base: bool,
     ) -> None:
-        """Roll all pods of an application onto another charm.
+        """Roll all pods of an application onto another charm, and attach ``resources``.
 
-        ``resources`` and ``images`` are the new charm's defaults. They apply only to resources
-        that are not attached yet.
+        No version of Juju compares the base with the manifest of a local Kubernetes charm.
+        Source: Juju 3.6, ``validateSetCharmConfig`` in state/application.go; Juju 4.0 and 4.1,
+        ``validateCharmBaseCompatibility`` in domain/application/service/application.go.
         """
         meta = read_meta(Path(charm_dir))
         with self.model.lock:
-            self.model.refresh(app, charm_dir, meta, config)
             found = self.model.app(app)
+            changes_base = base and found.base and base != found.base
+            if changes_base and not (force_base or self.model.settings.is_juju_3):
+                raise ModelError(
+                    f'cannot set charm "local:{meta.name}": refreshing application from base '
+                    f'"{found.base}" to "{base}" (incompatible base)'
+                )
+            self.model.refresh(app, charm_dir, meta, config)
             found.base, found.python = base, python
-            for name in resources.keys() - found.resources.keys():
-                found.resources[name] = resources[name]
-                if name in images:
-                    found.images[name] = Image.from_json(images[name])
+            found.resources.update(resources)
+            found.images.update({name: Image.from_json(each) for name, each in images.items()})
             self.controller.cluster.changed()
 
     def op_resources(self, app: str) -> dict[str, Any]:

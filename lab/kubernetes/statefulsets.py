@@ -32,6 +32,7 @@ class Revision:
     charm_dir: str
     meta: CharmMeta
     images: Mapping[str, Image]
+    base: str
     python: str
     resources: Mapping[str, str]
     charm_version: int
@@ -61,6 +62,7 @@ class Revision:
             app.charm_dir,
             app.meta,
             images,
+            app.base,
             app.python,
             resources,
             app.charm_version,
@@ -70,11 +72,16 @@ class Revision:
 
     @property
     def pod_spec(self) -> Object:
-        """The Kubernetes pod spec for this revision."""
+        """The Kubernetes pod spec for this revision.
+
+        Source: Juju 3.6 and 4.0, ``ImageForBase`` in cloudconfig/podcfg/image.go.
+        """
+        images = {name: self.resources.get(each, "") for name, each in self.meta.images.items()}
+        images["charm"] = self.base and f"ghcr.io/juju/charm-base:{self.base.replace('@', '-')}"
         containers = [
             {
                 "name": name,
-                "image": self.resources.get(self.meta.images.get(name, ""), ""),
+                "image": images.get(name, ""),
                 "resources": self.container_resources.get(name, {}),
             }
             for name in ("charm", *self.meta.containers)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import LabError, Model
+from lab import LabError, Model, bases, juju
 from lab.model import PROFILES, ModelError, Settings
 from lab.network import Network
 from lab.pods import ContainerSpec, Pod, PodSpec
@@ -179,6 +179,43 @@ def test_refresh_changing_storage_is_rejected(model: Model, tmp_path: Path):
     changed = {name: {**spec, "description": "other words"} for name, spec in storage.items()}
     with pytest.raises(LabError, match="does not support updating storage"):
         model.refresh("probe", copy_of_probe(tmp_path, storage=changed))
+
+
+@pytest.mark.parametrize("version", ["3.6.25", "4.0.18"])
+def test_refresh_changes_base_only_on_request(
+    model: Model, version: str, capsys: pytest.CaptureFixture[str]
+):
+    def refresh(*flags: str) -> str:
+        code = juju.main(["refresh", "--model", model.name, "probe", *flags])
+        error = capsys.readouterr().err
+        assert bool(code) == bool(error)
+        return error
+
+    def image() -> str:
+        spec = model.objects("statefulsets")["probe"]["spec"]["template"]["spec"]
+        return spec["containers"][0]["image"].rpartition("/")[2]
+
+    try:
+        bases.interpreter("ubuntu@24.04")
+    except bases.BaseError as e:
+        pytest.skip(str(e))
+    model.deploy(PROBE, base="ubuntu@24.04", settings={"juju_version": version})
+    path, base = ("--path", str(PROBE)), ("--base", "ubuntu@26.04")
+    assert "requires either --path or --switch" in refresh("--revision", "1", *base)
+    assert "--path and --revision are mutually exclusive" in refresh(*path, "--revision", "1")
+    assert "--switch and --path are mutually exclusive" in refresh(*path, "--switch", str(PROBE))
+    assert "unrecognized resource" in refresh(*path, "--resource", "absent=x")
+    assert refresh("--switch", str(PROBE), "--force-base") == ""
+    assert refresh(*path, "--base", "ubuntu@24.04") == ""
+    model.wait_idle(IDLE_S)
+    assert image() == "charm-base:ubuntu-24.04"
+    if version.startswith("4."):
+        assert "incompatible base" in refresh(*path, *base)
+        assert model.status()["applications"]["probe"]["base"] == "ubuntu@24.04"
+        base += ("--force-base",)
+    assert refresh(*path, *base) == ""
+    model.wait_idle(IDLE_S)
+    assert image() == "charm-base:ubuntu-26.04"
 
 
 # Status history.
