@@ -18,7 +18,7 @@ assumes:
       - all-of:
           - juju >= 3.6.25
           - juju < 4.0.0
-      - juju >= 4.0.14
+      - juju >= 4.0.18
   - k8s-api
 
 charm-user: non-root

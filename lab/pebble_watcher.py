@@ -61,7 +61,6 @@ class Watcher:
         post: receives each event. The next notice is posted only after ``done`` is called.
         kill: called when the container fails its liveness probe.
         frozen: returns whether the node is frozen, which suspends probing.
-        includes_all_users: returns whether notices from non-root users become events.
     """
 
     def __init__(
@@ -71,14 +70,12 @@ class Watcher:
         post: Callable[[Hook], None],
         kill: Callable[[str], None],
         frozen: Callable[[], bool],
-        includes_all_users: Callable[[], bool],
     ) -> None:
         self.container = container
         self._path = socket_path
         self._post = post
         self._kill = kill
         self._frozen = frozen
-        self._includes_all_users = includes_all_users
         self._boot_id = ""
         self._after = ""
         self._failures = 0
@@ -191,7 +188,6 @@ class Watcher:
         return boot_id is not None
 
     def _notices(self, timeout_s: float) -> list[dict[str, Any]]:
-        # Fetch all users' notices and filter later: the setting may change during the long poll.
         query = {"types": "custom,change-update", "users": "all", "timeout": f"{timeout_s:.3f}s"}
         if self._after:
             query["after"] = self._after
@@ -215,15 +211,13 @@ class Watcher:
         """Post the hook for a notice, if it triggers one."""
         hook = None
         if notice["type"] == "custom":
-            # user-id is 0 for root and None for a public notice.
-            if notice["user-id"] in (0, None) or self._includes_all_users():
-                hook = Hook(
-                    "pebble-custom-notice",
-                    f"{self.container}-pebble-custom-notice",
-                    workload=self.container,
-                    notice_id=notice["id"],
-                    notice_key=notice["key"],
-                )
+            hook = Hook(
+                "pebble-custom-notice",
+                f"{self.container}-pebble-custom-notice",
+                workload=self.container,
+                notice_id=notice["id"],
+                notice_key=notice["key"],
+            )
         else:
             data = notice.get("last-data") or {}
             wanted = {"perform-check": "Error", "recover-check": "Done"}.get(data.get("kind", ""))

@@ -61,7 +61,6 @@ class Settings:
     disks: bool = False
     tool_cost_ms: float = 0.0
     tool_faults: str = ""
-    notices: Literal["root", "all"] = "all"
     secret_bytes: int = 0
     juju_version: str = "3.6.25"
     pod_start_s: float = 0.0
@@ -103,7 +102,6 @@ class Settings:
             "upstream": ("nxdomain", "silent", "wildcard"),
             "ip_families": tuple(CHOICES),
             "expansion": ("online", "restart", "failing", "node-failing", "ignored", "forbidden"),
-            "notices": ("root", "all"),
             "kube_api": ("ok", "off", "silent", "forbidden", "absent"),
             "model_operator": ("ok", "slow", "gone"),
             "proxy": PROXIES,

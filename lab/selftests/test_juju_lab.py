@@ -239,15 +239,11 @@ def test_notice_triggers_hook_promptly(shared: Model):
     on_hooks(shared)
 
 
-def test_notices_setting_filters_non_root_notices(shared: Model):
+def test_notice_of_any_user_is_an_event(shared: Model):
     notify = f"HOME=/tmp setpriv --reuid=1000 --clear-groups {PEBBLE} notify"
-    shared.settings({"notices": "root"})
     recorder = Recorder(shared)
     assert shared.exec("probe/0", "one", ["sh", "-c", f"{notify} a.com/1"]).returncode == 0
     assert shared.exec("probe/0", "one", [PEBBLE, "notify", "a.com/2"]).returncode == 0
-    assert recorder.settled("probe/0") == ["one-pebble-custom-notice"]
-    shared.settings({"notices": "all"})
-    assert shared.exec("probe/0", "one", ["sh", "-c", f"{notify} a.com/3"]).returncode == 0
     recorder.wait("probe/0", "one-pebble-custom-notice", 2)
 
 

@@ -616,7 +616,7 @@ def test_other_tools_work_during_removal(harness: Harness):
 
 
 def test_juju_4_refuses_nothing_during_removal(harness: Harness):
-    harness.model.settings.juju_version = "4.0.15"
+    harness.model.settings.juju_version = "4.0.18"
     remove_probe(harness)
     context = harness.context()
     call(context, "resource-get", "text")

@@ -144,7 +144,7 @@ def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str
     assert pod_revisions(model) == [new, new] and "stop" not in recorder.names("probe/0")
 
 
-@pytest.mark.parametrize(("version", "is_seen"), [("3.6.28", False), ("4.0.15", True)])
+@pytest.mark.parametrize(("version", "is_seen"), [("3.6.28", False), ("4.0.18", True)])
 def test_unit_on_old_revision_sees_config_changes_only_on_juju_4(
     model: Model, version: str, is_seen: bool
 ):

@@ -210,7 +210,6 @@ class Agent:
                     self._post,
                     self._kubelet.kill_container,
                     lambda: self._state.frozen,
-                    lambda: model.settings.notices == "all",
                 )
             self._update_presence()
         for watcher in self._state.watchers.values():

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The lab's default Juju version satisfies the charm's ``assumes``."""
+"""The versions of Juju that the charm's ``assumes`` accepts."""
 
 import operator
 from typing import Any
@@ -30,4 +30,9 @@ def accepts(condition: str | dict[str, Any], version: str) -> bool:
 
 def test_charm_accepts_default_juju_version_of_lab():
     assert accepts(ASSUMES, Settings().juju_version)
-    assert not accepts(ASSUMES, "3.6.10")
+
+
+def test_charm_needs_a_recent_release_of_each_series():
+    versions = ("3.6.24", "3.6.25", "3.6.31", "4.0.0", "4.0.17", "4.0.18", "4.1.0")
+    accepted = [each for each in versions if accepts(ASSUMES, each)]
+    assert accepted == ["3.6.25", "3.6.31", "4.0.18", "4.1.0"]

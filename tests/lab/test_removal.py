@@ -117,7 +117,7 @@ def test_model_with_everything_on_is_destroyed(new_cluster: Make):
 @pytest.mark.long
 @pytest.mark.parametrize(
     "settings",
-    [{}, {"juju_version": "4.0.15", "departed": "late"}],
+    [{}, {"juju_version": "4.0.18", "departed": "late"}],
     ids=["juju-3.6", "juju-4.0"],
 )
 def test_application_with_certificate_files_is_removed(

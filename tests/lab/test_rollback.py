@@ -20,7 +20,7 @@ from trials.cluster import FORMING_LIMIT_S, ROLL_LIMIT_S
 
 pytestmark = [pytest.mark.long, pytest.mark.real_processes]
 
-JUJU_4: dict[str, Any] = {"juju_version": "4.0.15"}
+JUJU_4: dict[str, Any] = {"juju_version": "4.0.18"}
 UNITS = [f"{APP}/{number}" for number in range(3)]
 
 

@@ -30,7 +30,7 @@ VALUES: Mapping[str, tuple[Any, ...]] = {
 """The values of each field of ``Configuration``."""
 JUJU_SETTINGS: Mapping[str, Mapping[str, Any]] = {
     "3.6": {"juju_version": "3.6.25"},
-    "4.0": {"juju_version": "4.0.15", "departed": "late", "new_volumes": True},
+    "4.0": {"juju_version": "4.0.18", "departed": "late", "new_volumes": True},
 }
 """The lab settings that emulate each version of Juju."""
 QUORUM_UNITS = 3
