@@ -4,12 +4,15 @@
 """Cluster fixtures for the tests that run the whole charm in the lab."""
 
 import os
+import subprocess
+import sys
 from collections.abc import Callable, Generator, Iterator, Mapping
+from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import RELAXED, Cluster
+from tests.lab.helpers.lab_cluster import RELAXED, ROOT, Cluster
 from tests.lab.helpers.shared_cluster import FAILED, SharedCluster, healthy_cluster
 from tests.timing import has_production_timeouts, needs_real_timing
 
@@ -51,6 +54,17 @@ def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         patch.setenv("LAB_HOME", str(tmp_path_factory.mktemp("charm")))
         patch.delenv("LAB_MODEL_DIR", raising=False)
         yield
+
+
+@pytest.fixture(scope="session")
+def packed_file(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The charm file that ``make pack`` writes, alone in its folder."""
+    folder = tmp_path_factory.mktemp("packed")
+    subprocess.run(
+        [sys.executable, "-m", "scripts.pack", "--output", folder], cwd=ROOT, check=True
+    )
+    (file,) = folder.iterdir()
+    return file
 
 
 @pytest.fixture(scope="module")

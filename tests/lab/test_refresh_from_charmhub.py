@@ -15,6 +15,7 @@ import pytest
 from lab import LabError
 from tests.lab.clients.helpers.relations import passwordless_units
 from tests.lab.clients.helpers.shops import BEFORE, PASSWORDLESS_OPTION, Shop, charm
+from tests.lab.helpers import base_change
 from tests.lab.helpers.charmhub import CHARMHUB_CHARM, PASSWORD_KEYS, peer_databag, run_commands
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PERIOD_S, ROOT, Cluster
 from trials.ca import CertificateAuthority
@@ -27,6 +28,7 @@ from trials.writers import Writers
 pytestmark = pytest.mark.extended
 
 
+OLD_BASE = "ubuntu@22.04"
 KEYS = 1000
 SAVE_US = 20_000_000
 """RDB save time in microseconds; longer than Pebble's kill delay."""
@@ -51,7 +53,11 @@ REFRESH_LIMIT_S = ROLL_LIMIT_S + 60
 
 
 def deploy_previous_charm(
-    cluster: Cluster, units: int, primary: str, resources: Mapping[str, str] | None = None
+    cluster: Cluster,
+    units: int,
+    primary: str,
+    resources: Mapping[str, str] | None = None,
+    base: str | None = None,
 ) -> wire.Access:
     """Deploy the Charmhub charm, fill it with data, and return its connection settings.
 
@@ -60,7 +66,7 @@ def deploy_previous_charm(
             refresh, during it, or never.
     """
     model = cluster.model
-    model.deploy(CHARMHUB_CHARM, APP, units, resources=resources, settings=cluster.settings)
+    model.deploy(CHARMHUB_CHARM, APP, units, None, resources, cluster.settings, base)
     for app in sorted(set(OBSERVERS.values())):
         model.deploy(OBSERVABILITY / f"{app}-charm", app=app)
     for endpoint, app in OBSERVERS.items():
@@ -191,6 +197,11 @@ def start_early_writers(cluster: Cluster, access: wire.Access) -> Writers:
 
 def refresh(cluster: Cluster, ca: str = "", has_clock_skew: bool = False) -> None:
     """Refresh to this charm, and wait until the cluster has formed again."""
+    cluster.model.refresh(APP, ROOT)
+    wait_for_migration(cluster, ca, has_clock_skew)
+
+
+def wait_for_migration(cluster: Cluster, ca: str = "", has_clock_skew: bool = False) -> None:
     units = list(cluster.units())
 
     def legacy_keys() -> list[str]:
@@ -203,7 +214,6 @@ def refresh(cluster: Cluster, ca: str = "", has_clock_skew: bool = False) -> Non
         legacy = {*PASSWORD_KEYS.values(), "enable-password"}
         return sorted(peer_databag(cluster.model).keys() & legacy)
 
-    cluster.model.refresh(APP, ROOT)
     cluster.until(legacy_keys, limit_for(len(units), REFRESH_LIMIT_S))
     cluster.until_formed(len(units), lambda: {"ca": ca})
 
@@ -327,4 +337,36 @@ def test_writes_to_primary_promoted_by_old_sentinels_are_kept(fault: str, tmp_pa
             # Check that the old Sentinels did the failover. The new charm could not have done it
             # before two pods had started.
             assert second.end_s - first[-1].end_s < 2 * START_S
+        cluster.settle(3)
+
+
+@pytest.mark.long
+@pytest.mark.real_processes
+@pytest.mark.parametrize(
+    ("juju", "forgets_base"), [(base_change.JUJU_4, False), (base_change.JUJU_3, True)]
+)
+def test_refresh_to_packed_file_changes_base(
+    juju: str, forgets_base: bool, packed_file: Path, tmp_path: Path
+):
+    base_change.require_python(OLD_BASE)
+    (command,) = base_change.printed(base_change.GUIDE, "Upgrade from the previous charm")
+    folder, settings = packed_file.parent, {"profile": "field", "juju_version": juju}
+    with Cluster("from-jammy", tmp_path, hook_errors_only=True, **settings) as cluster:
+        access = deploy_previous_charm(cluster, 3, f"{APP}/0", base=OLD_BASE)
+        assert base_change.pythons(cluster) == {"3.10"}
+        writers = start_early_writers(cluster, access)
+        cluster.until(writers.silent)
+
+        if forgets_base:
+            assert base_change.run(cluster, folder, base_change.without_base(command)) == 0
+            command = base_change.command_in_status(cluster, f"{APP}/2", "blocked", "Wrong base: ")
+        assert base_change.run(cluster, folder, command) == 0
+        wait_for_migration(cluster)
+
+        assert base_change.pythons(cluster) == {"3.14"}
+        assert cluster.password("redis") == access.redis_password
+        assert cluster.password("sentinel") == access.sentinel_password
+        for unit in cluster.units():
+            assert cluster.ask(unit, "redis", COUNT_KEYS) == [str(KEYS)], unit
+        assert_no_write_lost(cluster, writers)
         cluster.settle(3)
