@@ -10,7 +10,6 @@ import contextlib
 import functools
 import os
 import socket
-import ssl
 from collections.abc import Iterator
 from typing import Any
 
@@ -52,6 +51,8 @@ def tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
         return {}
     if not (transport.authorities or is_local):
         raise OSError("it uses TLS, and no CA is known yet")
+    import tls_context  # Hooks without TLS do not pay for the import.
+
     certificate = transport.certificate
     return {
         "ssl": True,
@@ -63,9 +64,7 @@ def tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
         # order to replace an expired certificate, or one whose CA it has already dropped.
         "ssl_cert_reqs": "none" if is_local else "required",
         "ssl_check_hostname": transport.covers_hostnames,
-        # Turn off Python 3.13's strict X.509 checks, which reject many private CAs that Redis
-        # accepts.
-        "ssl_exclude_verify_flags": [ssl.VERIFY_X509_STRICT],
+        "ssl_exclude_verify_flags": tls_context.EXCLUDED_FLAGS,
     }
 
 

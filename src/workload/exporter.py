@@ -12,6 +12,7 @@ import messages
 from core.values.access import Transport
 from errors import ErrorKind, RefusedError, WorkloadError
 from redis_client import failure, tls_options
+from tls_context import client_context
 from workload import agent_reports
 
 _REPORT_LIMIT_BYTES = 8192
@@ -39,7 +40,7 @@ def _connect_to_exporter(host: str, transport: Transport) -> http.client.HTTPCon
     if not options:
         return http.client.HTTPConnection(host, port, timeout=c.SOCKET_TIMEOUT_S)
     verifies = options["ssl_cert_reqs"] == "required"
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context = client_context()
     if verifies:
         context.load_verify_locations(cadata=transport.authorities)
     context.check_hostname = verifies and transport.covers_hostnames

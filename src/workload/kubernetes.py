@@ -20,6 +20,7 @@ from lightkube.utils.quantity import parse_quantity
 import constants as c
 from core.values import kubernetes as k8s
 from errors import AdapterError
+from tls_context import client_context
 from workload.parallel import in_background
 
 _RESOURCES: Mapping[type[k8s.Object], Any] = {
@@ -86,8 +87,14 @@ class Kubernetes:
             if "KUBERNETES_SERVICE_HOST" not in os.environ:
                 raise lightkube.ConfigError()
             config = lightkube.KubeConfig.from_service_account(c.SERVICE_ACCOUNT)
+            # lightkube would verify with Python's default context.
+            context = client_context()
+            context.load_verify_locations(f"{c.SERVICE_ACCOUNT}/ca.crt")
+            transport = httpx2.HTTPTransport(verify=context)
             # ``_call`` limits the time. The model's proxy settings are not for the cluster's API.
-            self._client = lightkube.Client(config, timeout=httpx2.Timeout(None), trust_env=False)
+            self._client = lightkube.Client(
+                config, timeout=httpx2.Timeout(None), trust_env=False, transport=transport
+            )
         return self._client
 
     def _call[T](

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.values.standby import Link, Source, SourceFence, SourceReport, StandbyPromotion
+from tests.functional.helpers import openssl
 from tests.functional.helpers.addresses import EXTERNAL_HOST, HOSTS, UNUSED_HOST
 from tests.functional.helpers.pod_agent import ClusterFactory, peak_memory_bytes, wait_for_log
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
@@ -179,6 +180,19 @@ def test_standby_replicates_from_tls_source_with_private_ca(node: Node, tmp_path
         set_epoch(node.cluster, 0, replace(source, authorities=CertificateAuthority("wrong").pem))
         wait_for_report(node, lambda found: "unknown authority" in found.problem)
         set_epoch(node.cluster, 1, replace(source, authorities=ca.pem))
+        assert_replicates(node.cluster, source_server, "secret")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("recipe", openssl.RECIPES)
+def test_standby_accepts_plain_openssl_certificates(node: Node, tmp_path: Path, recipe: str):
+    issued = openssl.make(*openssl.RECIPES[recipe])
+    options = ["--tls-port", "6390"]
+    for name, path in issued.write(tmp_path / "tls").items():
+        options += [f"--tls-{name}", path]
+    source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True, authorities=issued.ca)
+    with start_source(*options) as source_server:
+        set_epoch(node.cluster, 1, replace(source, cert=issued.cert, key=issued.key))
         assert_replicates(node.cluster, source_server, "secret")
 
 

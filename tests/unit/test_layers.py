@@ -16,7 +16,7 @@ MODULES = {
 }
 
 LAYERS = (
-    {"constants", "errors", "messages", "sitecustomize"},
+    {"constants", "errors", "messages", "sitecustomize", "tls_context"},
     {"core"},
     {"decisions"},
     {"redis_client"},

@@ -26,6 +26,7 @@ from backups.store import failures
 from backups.store.failures import Refusal, StoreError, TransientError, element
 from backups.store.settings import DEFAULT_REGION, Route, S3Settings
 from core.values.base import Hidden, Value
+from tls_context import client_context
 
 _COMPLETION_SILENCE_S = 300.0
 """Timeout for completing a multipart upload. Some stores respond only after they have assembled
@@ -88,11 +89,10 @@ class _Connections(URLLib3Session):
     def __init__(self, route: Route):
         self._context = None
         if route.url.scheme == "https":
-            self._context = ssl.create_default_context()
+            self._context = client_context()
+            self._context.load_default_certs()
             self._context.sslsocket_class = _TlsSocket
-            self._context.verify_flags = (
-                ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
-            )
+            self._context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
             if route.certificates:
                 self._context.load_verify_locations(cadata=route.certificates)
         if route.proxy and route.proxy.scheme != "http":

@@ -8,7 +8,7 @@ from core.state import ClusterState
 from core.values.pod import SyncDelay
 from decisions.health import is_serving
 
-_SYNC_DELAYS = {
+_SYNC_DELAYS: dict[str, str] = {
     SyncDelay.FORK: messages.SYNC_LACKS_MEMORY,
     SyncDelay.BUFFER: messages.SYNC_OVERFLOWS,
 }
