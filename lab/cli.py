@@ -117,7 +117,7 @@ def _parser(program: str) -> argparse.ArgumentParser:
 
     for name, command, text in (
         ("add-unit", _add_unit, "add units"),
-        ("remove-unit", _remove_unit, "remove units (highest ordinals by default)"),
+        ("remove-unit", _remove_unit, "remove the highest units; from Juju 4.1 the lowest"),
     ):
         sub = add(name, command, text, "app")
         sub.add_argument("-n", "--num-units", type=int, default=1)

@@ -172,7 +172,7 @@ class Model(Kubectl, StatusQueries, Faults):
         return self._request("add_unit", app=app, count=n)
 
     def remove_unit(self, app: str, n: int = 1) -> builtins.list[str]:
-        """Scale down and return the departing units, chosen by the ``leavers`` setting."""
+        """Scale down and return the departing units: the highest, or from Juju 4.1 the lowest."""
         return self._request("remove_unit", app=app, count=n)
 
     def scale_application(self, app: str, units: int) -> None:

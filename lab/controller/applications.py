@@ -65,7 +65,7 @@ class Applications(Requests):
             return [unit.name for unit in units]
 
     def op_remove_unit(self, app: str, count: int) -> list[str]:
-        """Scale down and return the departing units, chosen by the ``leavers`` setting."""
+        """Scale down and return the departing units: the highest, or from Juju 4.1 the lowest."""
         return [unit.name for unit in self.model.scale_down(app, count)]
 
     def op_remove_application(self, app: str) -> None:
@@ -97,7 +97,11 @@ class Applications(Requests):
             return {**dict.fromkeys(found.meta.config), **found.settings()}
 
     def op_trust(self, app: str, trusted: bool) -> None:
-        self.model.trust(app, trusted)
+        with self.model.lock:
+            found = self.model.app(app)
+            if found.trusted != trusted:
+                self.model.trust(app, trusted)
+                self.controller.cluster.rewrite_statefulset(found)
 
     def op_recreate_statefulset(self, app: str) -> None:
         """Replace the StatefulSet of an application, and keep its pods."""
@@ -134,7 +138,7 @@ class Applications(Requests):
             found.base, found.python = base, python
             found.resources.update(resources)
             found.images.update({name: Image.from_json(each) for name, each in images.items()})
-            self.controller.cluster.changed()
+            self.controller.cluster.rewrite_statefulset(found)
 
     def op_resources(self, app: str) -> dict[str, Any]:
         """Return the declared resource ``types`` and the attached resources (``given``)."""
@@ -153,7 +157,7 @@ class Applications(Requests):
             if image is not None:
                 found.images[name] = Image.from_json(image)
             found.charm_version += 1
-            self.controller.cluster.changed()
+            self.controller.cluster.rewrite_statefulset(found)
 
     def op_run(
         self, unit: str, action: str, params: dict[str, Any], timeout_s: float

@@ -129,7 +129,10 @@ class Faults(Requests):
         self.controller.agent(unit).set_connected(True)
 
     def op_restart_controller(self) -> None:
-        """Make all unit agents reconnect."""
+        """Make all unit agents reconnect, and write each StatefulSet again."""
+        with self.model.lock:
+            for app in self.model.apps.values():
+                self.controller.cluster.rewrite_statefulset(app)
         for agent in list(self.controller.agents.values()):
             agent.reconnect()
 

@@ -146,6 +146,12 @@ class Cluster:
             self._sets.recreate(app.name)
             self.changed()
 
+    def rewrite_statefulset(self, app: Application) -> None:
+        """Update an application's StatefulSet, as Juju does when its own inputs change."""
+        with self._model.lock:
+            self._sets.rewrite(app.name)
+            self.changed()
+
     def add_pod(self, unit: Unit) -> Revision:
         """Create a unit's Pod object and return its revision.
 
@@ -243,7 +249,7 @@ class Cluster:
         """Update the pod counts in the status of StatefulSets and PodDisruptionBudgets."""
         self._sets.update_status(ready)
         pods = self.objects.of_kind("pods").values()
-        replicas = {name: len(app.units) for name, app in self._model.apps.items()}
+        replicas = {name: len(self._sets.ordinals(app)) for name, app in self._model.apps.items()}
         for name, budget in self.objects.of_kind("poddisruptionbudgets").items():
             status = self._budgets.status(budget, pods, ready, replicas)
             self.objects.set_part("poddisruptionbudgets", name, "status", status)

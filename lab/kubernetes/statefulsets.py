@@ -43,7 +43,7 @@ class Revision:
     def of(cls, app: Application, template: Object) -> Revision:
         """Return the application's latest revision, with what clients added to ``template``.
 
-        Juju updates a StatefulSet by a strategic merge patch, which keeps such additions.
+        Before 4.1, Juju updates a StatefulSet by a strategic merge patch, which keeps them.
         Source: Juju 3.6, ``Apply`` in internal/provider/kubernetes/resources/statefulset.go.
         """
         sizes = {
@@ -128,6 +128,20 @@ class StatefulSets:
         for pod in self._objects.selected({NAME_LABEL: name}):
             self._objects.set_owners("pods", pod, [self.owner(name)])
 
+    def rewrite(self, name: str) -> None:
+        """Apply Juju's own template again, which from 4.1 drops the containers' resources.
+
+        It is a JSON merge patch, so it replaces lists, but keeps annotations and ``ordinals``.
+
+        Source: Juju 4.1, ``Apply`` in internal/provider/kubernetes/resources/statefulset.go.
+        """
+        if self._model.settings.is_juju_4_1_or_later:
+            spec = self._object(name)["spec"]
+            template = {**spec["template"], "spec": {}}
+            bare = Revision.of(self._model.apps[name], template).pod_spec
+            spec = {**spec, "template": {**template, "spec": bare}}
+            self._objects.set_part("statefulsets", name, "spec", spec)
+
     def _make(self, name: str, namespace: str, labels: Mapping[str, str]) -> None:
         spec = {
             "selector": {"matchLabels": {NAME_LABEL: name}},
@@ -157,9 +171,25 @@ class StatefulSets:
             "blockOwnerDeletion": True,
         }
 
+    def ordinals(self, app: Application) -> range:
+        """Return the ordinals of the pods that the StatefulSet wants.
+
+        Juju narrows them only after the departing units are dead; 4.1 with one patch of
+        ``replicas`` and ``ordinals.start``. Source: ``reconcileDeadUnitScale`` and ``ScaleRange``.
+        """
+        start = app.start_ordinal
+        below = [unit for unit in app.units.values() if unit.number < start]
+        if any(unit.life == "dying" for unit in below):
+            start = min(unit.number for unit in below)
+        return range(start, start + sum(unit.number >= start for unit in app.units.values()))
+
+    def _index(self, unit: Unit) -> int:
+        """Return what Kubernetes compares with the partition: the distance from the start."""
+        return unit.number - self.ordinals(self._model.apps[unit.app]).start
+
     def revision_for(self, unit: Unit) -> Revision:
         """Return the revision for a unit's next pod, honouring the partition."""
-        if unit.number < (partition_of(self._object(unit.app)) or 0):
+        if self._index(unit) < (partition_of(self._object(unit.app)) or 0):
             return self._current[unit.app]
         return self._latest(self._model.apps[unit.app])
 
@@ -177,8 +207,10 @@ class StatefulSets:
                 "updateRevision": update.name,
                 "updatedReplicas": len(self._objects.selected({REVISION_LABEL: update.name})),
             }
-            # Juju lowers ``replicas`` only after the departing units are dead.
-            spec = {**self._object(name)["spec"], "replicas": len(app.units)}
+            ordinals = self.ordinals(app)
+            spec = {**self._object(name)["spec"], "replicas": len(ordinals)}
+            if ordinals.start:
+                spec["ordinals"] = {"start": ordinals.start}
             spec["template"] = {
                 "metadata": {"annotations": update.annotations},
                 "spec": update.pod_spec,
@@ -244,8 +276,9 @@ class StatefulSets:
         partition = None if app.removed else partition_of(self._object(app.name))
         if partition is None:
             return []
-        units = sorted(app.units.values(), key=lambda unit: -unit.number)
-        return [self._agents[u.name] for u in units if u.number >= partition and u.life == "alive"]
+        alive = [unit for unit in app.units.values() if unit.life == "alive"]
+        units = sorted(alive, key=lambda unit: -unit.number)
+        return [self._agents[unit.name] for unit in units if self._index(unit) >= partition]
 
     def _updated_from_the_top(self, app: Application) -> list[Runner]:
         updated: list[Runner] = []

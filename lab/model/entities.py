@@ -162,6 +162,7 @@ class Application:
         opened_ports: the ports of all units, as last applied to the Service.
         former_configs: config still seen by units on an older charm, by charm directory. Juju 3.6
             stores config per charm (``Unit.ConfigSettings`` in state/unit.go); 4.0 does not.
+        start_ordinal: the lowest number that a unit may get. Juju 4.1 raises it in a scale-down.
         trusted: whether it has full access to the Kubernetes API.
         rolling: whether a rollout is in progress; false while the partition pauses it.
     """
@@ -175,6 +176,7 @@ class Application:
     units: dict[str, Unit] = field(default_factory=dict)
     status: Status = field(default_factory=lambda: Status("unset"))
     scale: int = 0
+    start_ordinal: int = 0
     config_version: int = 0
     former_configs: dict[str, CharmConfig] = field(default_factory=dict)
     charm_version: int = 0

@@ -136,7 +136,7 @@ class Model:
                 raise ModelError(f'application "{app_name}" is being removed')
             taken = {unit.number for unit in app.units.values()}
             made: list[Unit] = []
-            number = 0
+            number = app.start_ordinal
             while len(made) < count:
                 if number not in taken:
                     made.append(self._add_unit(app, number))
@@ -208,7 +208,10 @@ class Model:
         return storage
 
     def scale_down(self, app_name: str, count: int) -> list[Unit]:
-        """Scale down: mark the departing units as dying and return them."""
+        """Scale down: mark the departing units as dying and return them.
+
+        Source: Juju 4.1, ``ensureScale`` in internal/worker/caasapplicationprovisioner/ops.go.
+        """
         with self.lock:
             app = self.app(app_name)
             alive = sorted(
@@ -217,8 +220,11 @@ class Model:
             )
             if count > len(alive):
                 raise ModelError(f"cannot remove {count} units of {len(alive)}")
-            highest = self.settings.leavers == "highest"
-            leavers = alive[len(alive) - count :] if highest else alive[:count]
+            if self.settings.is_juju_4_1_or_later and count:
+                leavers = alive[:count]
+                app.start_ordinal = leavers[-1].number + 1
+            else:
+                leavers = alive[len(alive) - count :]
             app.scale -= count
             for unit in leavers:
                 self.set_dying(unit)
@@ -250,7 +256,7 @@ class Model:
     def drop_unit(self, unit: Unit) -> list[Storage]:
         """Delete a dead unit and its secrets; return the storage instances deleted with it.
 
-        Unless ``new_volumes`` is set, storage is kept for the next unit with the same ordinal.
+        Unless ``new_volumes`` is set, storage is kept for a later unit that may get its ordinal.
         """
         with self.lock:
             app = self.apps[unit.app]
@@ -267,7 +273,8 @@ class Model:
             if app.leader == unit.name:
                 self.leases.revoke(app)
             owned = [s for s in self.storages.values() if s.unit == unit.name]
-            released = owned if self.settings.new_volumes else []
+            is_released = self.settings.new_volumes or unit.number < app.start_ordinal
+            released = owned if is_released else []
             for storage in owned:
                 storage.mounted = False
             for storage in released:

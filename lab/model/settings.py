@@ -1,5 +1,6 @@
 """Settings that emulate different Juju versions and clusters."""
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from typing import Any, Literal
@@ -36,7 +37,6 @@ class Settings:
     """Model-wide simulation settings. Each is described in lab/README.md, "Settings"."""
 
     departed: str = "early"
-    leavers: str = "highest"
     cleanup_delay_s: float = 0.0
     update_status_s: float = 300.0
     days_ahead: float = 0.0
@@ -87,6 +87,10 @@ class Settings:
     def is_juju_3(self) -> bool:
         return self.juju_version.startswith("3.")
 
+    @property
+    def is_juju_4_1_or_later(self) -> bool:
+        return [int(each) for each in re.findall(r"\d+", self.juju_version)] >= [4, 1]
+
     def update(self, values: Mapping[str, Any]) -> None:
         """Apply new values. Explicit values override those of a profile.
 
@@ -97,7 +101,6 @@ class Settings:
         """
         choices = {
             "departed": ("early", "late", "never"),
-            "leavers": ("highest", "lowest"),
             "dns_mode": ("ok", "silent"),
             "upstream": ("nxdomain", "silent", "wildcard"),
             "ip_families": tuple(CHOICES),

@@ -187,9 +187,8 @@ def test_frozen_pod_runs_no_hooks_until_thawed(shared: Model):
     ["early", *(pytest.param(name, marks=pytest.mark.long) for name in ("late", "never"))],
 )
 def test_scale_down_honours_departed_setting(model: Model, departed: str):
-    model.deploy(PROBE, units=3, settings={"departed": departed, "leavers": "lowest"})
+    model.deploy(PROBE, units=3, settings={"departed": departed, "juju_version": "4.1.0"})
     model.wait_idle(IDLE_S)
-    sh(model, "probe/0", "echo old > /srv/data/file")
     recorder = Recorder(model)
     assert model.remove_unit("probe", 2) == ["probe/0", "probe/1"]
     model.wait_idle(IDLE_S, hold_s=1.5)
@@ -210,8 +209,15 @@ def test_scale_down_honours_departed_setting(model: Model, departed: str):
     listed = sh(model, left, "relation-list -r $(relation-ids peers)").split()
     assert listed == (["probe/0", "probe/1"] if departed == "never" else [])
     assert recorder.names(left).count("leader-elected") == 1
-    # A new unit with the same ordinal inherits the old volume.
-    model.add_unit("probe")
+
+
+def test_new_unit_with_same_ordinal_inherits_old_volume(model: Model):
+    model.deploy(PROBE)
+    model.wait_idle(IDLE_S)
+    sh(model, "probe/0", "echo old > /srv/data/file")
+    model.remove_unit("probe")
+    model.wait_idle(IDLE_S)
+    assert model.add_unit("probe") == ["probe/0"]
     model.wait_idle(IDLE_S)
     assert model.exec("probe/0", "one", ["cat", "/srv/data/file"]).stdout == "old\n"
 

@@ -235,21 +235,47 @@ def test_new_unit_does_not_see_silently_removed_unit():
     (leaver,) = harness.model.scale_down("probe", 1)
     harness.settle()
     harness.model.drop_unit(leaver)
-    harness.settings.leavers = "lowest"
+    harness.settings.juju_version = "4.1.0"
     harness.take_hooks()
     (lowest,) = harness.model.scale_down("probe", 1)
     harness.settle()
     harness.model.drop_unit(lowest)
     harness.add(1)
-    assert set(harness.unit(0).delivered.relations[0].members) == {"probe/1"}
+    assert set(harness.unit(2).delivered.relations[0].members) == {"probe/1"}
 
 
-def test_scale_down_can_remove_lowest_ordinals():
-    harness = Harness(Settings(leavers="lowest"))
+@pytest.mark.parametrize(
+    ("version", "removed", "added"),
+    [
+        ("3.6.25", [1, 2], [1, 2]),
+        ("4.0.18", [1, 2], [1, 2]),
+        *((version, [0, 1], [3, 4]) for version in ("4.1.0", "4.1-beta1", "4.10.2", "5.0.0")),
+    ],
+)
+def test_juju_version_decides_which_ordinals_leave_and_return(
+    version: str, removed: list[int], added: list[int]
+):
+    harness = Harness(Settings(juju_version=version))
     harness.deploy(3)
-    assert [u.name for u in harness.model.scale_down("probe", 2)] == ["probe/0", "probe/1"]
+    leavers = harness.model.scale_down("probe", 2)
+    assert [unit.number for unit in leavers] == removed
     with pytest.raises(ModelError):
         harness.model.scale_down("probe", 2)
+    harness.settle()
+    for unit in leavers:
+        harness.model.drop_unit(unit)
+    assert [unit.number for unit in harness.model.add_units("probe", 2)] == added
+
+
+def test_juju_4_1_reuses_no_ordinal_or_storage_after_scale_to_zero():
+    harness = Harness(Settings(juju_version="4.1.0"))
+    harness.deploy(2)
+    leavers = harness.model.scale_down("probe", 2)
+    harness.settle()
+    for unit in leavers:
+        harness.model.drop_unit(unit)
+    assert not harness.model.storages
+    assert [unit.number for unit in harness.model.add_units("probe", 2)] == [2, 3]
 
 
 def test_set_dying_ignores_dead_unit():
@@ -417,7 +443,7 @@ def test_leader_reconnecting_within_lease_stays_leader():
 
 
 def test_departing_leader_keeps_lease_until_deleted():
-    harness = Harness(Settings(leavers="lowest"))
+    harness = Harness(Settings(juju_version="4.1.0"))
     harness.deploy(2)
     (leaver,) = harness.model.scale_down("probe", 1)
     harness.settle()

@@ -70,6 +70,29 @@ def test_partition_pauses_refresh_and_rollback(model: Model, tmp_path: Path):
     assert "stop" in recorder.names("probe/0") and "stop" not in recorder.names("probe/1")
 
 
+def test_juju_4_1_counts_partition_from_start_and_drops_resources(model: Model):
+    model.deploy(PROBE, units=3, resources=RESOURCES, settings={"juju_version": "4.1.0"})
+    model.trust("probe")
+    old, _ = revisions(model)
+    assert model.remove_unit("probe") == ["probe/0"]
+    revisions(model)
+    assert set_partition(model, 1) == 200
+
+    limit = {"name": "one", "resources": {"requests": {"cpu": "1"}}}
+    pod = model.objects("statefulsets")["probe"]["spec"]["template"]["spec"]
+    containers = [each | limit if each["name"] == "one" else each for each in pod["containers"]]
+    patch = {"spec": {"template": {"spec": {"containers": containers}}}}
+    assert api(model, "PATCH", path_of(model), patch, unit="probe/1")[0] == 200
+    _, new = revisions(model)
+    assert new != old and pod_revisions(model) == [old, new]
+
+    model.restart_controller()
+    assert revisions(model) == (old, old) and pod_revisions(model) == [old, old]
+    spec = model.objects("statefulsets")["probe"]["spec"]
+    assert (spec["ordinals"], spec["replicas"]) == ({"start": 1}, 2)
+    assert spec["updateStrategy"]["rollingUpdate"] == {"partition": 1}
+
+
 def test_untrusted_application_can_replace_pod_by_deadline(model: Model):
     model.deploy(PROBE, units=2, resources=RESOURCES)
     revisions(model)

@@ -38,7 +38,7 @@ from trials import object_store, pitr
 from trials.bench import idle
 from trials.ca import CertificateAuthority
 
-SETTINGS = {"departed": "early", "leavers": "highest", "service_delay_s": 0.1}
+SETTINGS = {"departed": "early", "service_delay_s": 0.1}
 
 
 @pytest.fixture

@@ -39,7 +39,7 @@ def scale_to_zero_and_back(cluster: Cluster, units: int) -> None:
 
 
 def test_scaling_through_1_3_5_3_1_0_3_units(make_cluster: Make):
-    cluster = make_cluster(1, departed="early", leavers="highest")
+    cluster = make_cluster(1, departed="early")
     scale_up(cluster, 3)
     scale_up(cluster, 5)
     cluster.switch_to(f"{APP}/4")
@@ -52,14 +52,14 @@ def test_scaling_through_1_3_5_3_1_0_3_units(make_cluster: Make):
 
 @pytest.mark.parametrize("departed", ["late", "never"])
 def test_lowest_units_are_removed_including_primary_and_leader(make_cluster: Make, departed: str):
-    cluster = make_cluster(3, departed=departed, leavers="lowest")
+    cluster = make_cluster(3, departed=departed, juju_version="4.1.0")
     assert cluster.primary() == cluster.leader() == f"{APP}/0"
     assert scale_down(cluster, 1) == [f"{APP}/0", f"{APP}/1"]
     scale_up(cluster, 3)
 
 
 def test_scaling_from_5_to_1_to_0_and_back_without_departed_events(make_cluster: Make):
-    cluster = make_cluster(5, departed="never", leavers="highest")
+    cluster = make_cluster(5, departed="never")
     cluster.switch_to(f"{APP}/3")
     scale_down(cluster, 1)
     scale_to_zero_and_back(cluster, 3)
