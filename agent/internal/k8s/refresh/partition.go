@@ -13,13 +13,14 @@ const (
 	Paused    probe.Phase = "paused"    // waiting for the operator to resume the refresh
 )
 
-// rollout is the state from which the StatefulSet partition is computed. Pods are indexed from 0, like the partition.
+// rollout is the state from which the StatefulSet partition is computed. Pods are indexed from 0, like the partition, which
+// Kubernetes counts from the StatefulSet's ordinals.start.
 type rollout struct {
 	partition    int  // the StatefulSet's partition; set to the number of pods when the update strategy is OnDelete
 	isOnDelete   bool // the update strategy is OnDelete, which agents use to replace pods that cannot start Redis
 	isFinished   bool // the rollout is complete: the StatefulSet's currentRevision equals its updateRevision
 	pods         []podState
-	staying      int // number of units that are not being removed
+	staying      int // number of pods up to the highest one that is not being removed
 	pause        config.PauseAfter
 	isResumed    bool // the operator has resumed the current refresh after a pause
 	holdsHighest bool // the highest-numbered pod waits for pods that were replaced out of turn
@@ -126,7 +127,7 @@ func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst
 //
 // An agent in a refreshed pod may be incompatible with the old charm revision. So it waits until another agent has raised the
 // partition above 0 or set OnDelete. The lowest-numbered unit does not wait for this, and no agent does once the only old pod is
-// pod 0, and stranded.
+// the lowest, and stranded.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
 	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
 	if at >= 0 && r.pods[at].isStranded {

@@ -160,6 +160,28 @@ func TestRefreshNamesWhatItChangesAlsoBeforeAPodIsRefreshed(t *testing.T) {
 	}
 }
 
+func TestIdlePartitionReleasesOnlyTheHighestRemainingPod(t *testing.T) {
+	for _, each := range []struct {
+		name            string
+		start, replicas int
+		peers           []string
+		want            int
+	}{
+		{"the highest units leave", 0, 5, []string{"db-0", "db-1", "db-2"}, 2},
+		{"the lowest units leave", 0, 5, []string{"db-2", "db-3", "db-4"}, 4},
+		{"the lowest units have left", 8, 3, []string{"db-8", "db-9", "db-10"}, 2},
+		{"units are added", 8, 2, []string{"db-8", "db-9", "db-10"}, 1},
+		{"all units leave", 8, 3, nil, 0},
+	} {
+		var set kube.StatefulSet
+		set.Spec.Ordinals.Start, set.Spec.Replicas = each.start, each.replicas
+		cluster := &config.Cluster{App: "db", PauseAfter: config.PauseFirst, Peers: each.peers}
+		if found := newObservation(cluster, set, nil, time.Time{}, nil).decide().partition; found != each.want {
+			t.Errorf("%s: the partition is %d, want %d", each.name, found, each.want)
+		}
+	}
+}
+
 func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
 	const justBefore = `{"running": {"startedAt": "2026-01-01T10:59:55Z"}}`

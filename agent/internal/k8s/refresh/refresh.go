@@ -174,9 +174,12 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		partition:  set.Partition(),
 		isOnDelete: set.IsOnDelete(),
 		isFinished: set.Status.CurrentRevision == revision,
-		staying:    len(c.Peers),
 		pause:      c.PauseAfter,
 		isResumed:  slices.ContainsFunc(pods, func(p kube.Pod) bool { return p.Metadata.Labels[resumedLabel] == revision }),
+	}
+	if len(c.Peers) > 0 {
+		// Departing units are above the others, or from Juju 4.1 below them.
+		seen.staying = config.PodOrdinal(c.Peers[len(c.Peers)-1]) - set.Spec.Ordinals.Start + 1
 	}
 	if seen.isOnDelete {
 		seen.partition = set.Spec.Replicas
