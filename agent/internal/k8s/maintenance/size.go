@@ -17,6 +17,7 @@ type sizeInputs struct {
 	uid, restart string
 	memory, cpu  int
 	maxMemory    config.MaxMemory
+	isDue        bool // also after Juju has dropped a size from the pod template
 }
 
 // sizeState is the part of the maintenance loop's state that concerns sizes.
@@ -29,8 +30,8 @@ type sizeState struct {
 
 func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report *Report) {
 	c, state := k.cluster, &k.size
-	inputs := sizeInputs{set.Metadata.UID, set.Metadata.Annotations[config.RestartRequest], c.MemoryBytes, c.Millicores, c.MaxMemory}
-	due := state.turns.Due(c, set)
+	due, restart := state.turns.Due(c, set), set.Metadata.Annotations[config.RestartRequest]
+	inputs := sizeInputs{set.Metadata.UID, restart, c.MemoryBytes, c.Millicores, c.MaxMemory, len(due) > 0}
 	if !c.HasSize() && inputs.restart == "" && len(due) == 0 && !(sizing.WasResized(set) && set.IsUpdating()) {
 		report.Memory, report.CPU, report.Volume, state.checked = nil, nil, nil, inputs
 		return

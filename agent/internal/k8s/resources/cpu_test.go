@@ -7,6 +7,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
 	"pod-agent/internal/k8s/sizing"
 )
 
@@ -107,6 +108,16 @@ func TestRefusedCPUDoesNotKeepMemoryFromRecreatedStatefulSet(t *testing.T) {
 	s.expectCPU("restored", gib, 9000, nil)
 	s.expectPatch(`"requests":{"memory":"1024Mi"}`)
 	s.expectCPU("then refused", gib, 9000, &sizing.Resize{Cause: sizing.NoRoom, Amount: 5100, Detail: "the emptiest node"})
+}
+
+func TestSizeThatJujuHasDroppedIsRestoredWhileTheHighestPodStarts(t *testing.T) {
+	s := newFixture(t, "jjj", gib)
+	s.Set.Spec.Template.Spec, s.Pods[2].Spec, s.probes[2] = specWith(t), specWith(t), probe.Result{WaitPhase: probe.Starting}
+	s.Pods[2].Spec.NodeName, s.Cluster.MemoryBytes = "node", gib
+	if found, err := s.syncResources(t.Context(), new(Turns).Due(s.Cluster, s.Set)); found != nil || err != nil {
+		t.Errorf("the size waits: %+v, %v", found, err)
+	}
+	s.expectPatch(`"requests":{"memory":"1024Mi"}`)
 }
 
 func TestCacheDoesNotEvictForMemoryThatCPUHoldsBack(t *testing.T) {

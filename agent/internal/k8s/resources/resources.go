@@ -99,11 +99,12 @@ func (r resizer) syncResources(ctx context.Context, due []sizing.Setting) (*sizi
 	return r.apply(ctx, due, changed)
 }
 
-// wasLost reports whether the pods have a setting, but Juju has recreated the StatefulSet without it. Kubernetes is then replacing
-// the highest-numbered pod already, and a check would only let the others follow.
+// wasLost reports whether the pods have a setting, but Juju has recreated or rewritten the StatefulSet without it. Kubernetes is
+// then replacing the highest-numbered pod already, and a check would only let the others follow.
 func (r resizer) wasLost(s sizing.Setting) bool {
 	names := r.Set.PodNames(r.Cluster.App)
-	isBare := !sizing.Applied(r.Set, s.Resource).IsSet() && constraintOf(r.Set.Spec.Template.Spec, s.Resource) == 0
+	applied := sizing.Applied(r.Set, s.Resource)
+	isBare := (!applied.IsSet() || applied == s) && constraintOf(r.Set.Spec.Template.Spec, s.Resource) == 0
 	if len(names) > 1 {
 		names = names[:len(names)-1]
 	}

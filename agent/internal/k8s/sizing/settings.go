@@ -33,8 +33,8 @@ func appliedSettings(set kube.StatefulSet) []Setting {
 	return []Setting{Applied(set, kube.Memory), Applied(set, kube.CPU)}
 }
 
-// AnnotationOf returns the annotation that the StatefulSet has while a resource comes from the option. Juju's updates are strategic
-// merge patches, which keep both.
+// AnnotationOf returns the annotation that the StatefulSet has while a resource comes from the option. Juju's updates keep the
+// annotation, but from 4.1 not the resource.
 func AnnotationOf(resource kube.Resource) string { return "redis-k8s/" + string(resource) }
 
 // Applied returns the value in a resource's annotation.
