@@ -88,8 +88,10 @@ def test_cluster_resumes_when_saved_files_are_copied_back(cluster: Cluster):
 
 
 @pytest.mark.long
-def test_scaling_from_zero_with_new_volumes_waits_for_operator(cluster: Cluster):
-    cluster.model.settings({"new_volumes": True})
+@pytest.mark.parametrize("version", ["4.0.18", "4.1.0"])
+def test_scaling_from_zero_with_new_volumes_waits_for_operator(cluster: Cluster, version: str):
+    """With Juju 4.1 the units also have new numbers, so the last primary never returns."""
+    cluster.model.settings({"new_volumes": True, "juju_version": version})
     cluster.model.remove_unit(APP, 3)
     cluster.until(lambda: list(cluster.units()), LIMIT_S)
     cluster.model.add_unit(APP, 3)
@@ -97,6 +99,7 @@ def test_scaling_from_zero_with_new_volumes_waits_for_operator(cluster: Cluster)
     started = cluster.model.run(cluster.leader(), "start-empty", {"application": APP})
     assert started.status == "completed", started.message
     cluster.until_healthy(LIMIT_S)
+    assert started.results["primary"] == cluster.primary()
 
 
 @pytest.mark.long

@@ -38,6 +38,8 @@ def record_steps(state: ClusterState) -> Iterator[s.Step]:
         yield s.SetAppData(c.PRIMARY_KEY, state.agreed_primary or state.host)
         if not state.passwords.are_in_databag:
             yield s.SetAppData(c.FIRST_UNITS_KEY, " ".join(state.planned))
+    if _are_all_units_new(state):
+        yield s.SetAppData(c.PRIMARY_KEY, state.agreed_primary or state.host)
     if state.units_known and state.recorded_units != state.planned:
         yield s.SetAppData(c.UNITS_KEY, " ".join(state.planned))
     yield from legacy_upgrade.leader_steps(state)
@@ -45,6 +47,16 @@ def record_steps(state: ClusterState) -> Iterator[s.Step]:
     if not is_committed and not state.migration_pending:
         yield s.Requeue(messages.WHY_FIRST_RECORD)
     yield from recovery.leader_steps(state)
+
+
+def _are_all_units_new(state: ClusterState) -> bool:
+    """Whether none of the recorded units is left, as when Juju 4.1 has scaled to zero and back.
+
+    Sentinels find each other only through a Redis, so they must not start with that primary.
+    """
+    present = {*state.planned, *state.leaving}
+    recorded = {state.recorded_primary, *state.recorded_units}
+    return state.units_known and bool(state.recorded_units) and present.isdisjoint(recorded)
 
 
 def workload_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -62,6 +74,8 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
     if failover.has_shut_down(state) or is_ending:
         return
     if not (state.record_committed and state.passwords.are_committed):
+        return
+    if _are_all_units_new(state) and not state.volume.has_sentinel_conf:
         return
     if tls_rollout.lacks_certificate(state):
         # TLS is on but there is no certificate. Never fall back to plain text.

@@ -14,15 +14,17 @@ from core.steps import (
     AllowEmptyPrimary,
     AllowPromotion,
     SentinelFailover,
+    SetAppData,
     SetUnitData,
+    WriteSentinelConf,
 )
-from core.values.pod import ContainerView
+from core.values.pod import ContainerView, PodView, VolumeView
 from decisions.cluster.failover import REVIVE_AFTER_MS, departing_copy_steps
 from decisions.data.recovery import START_EMPTY, all_lost, has_lost_all, why_not_all_lost
 from decisions.health import may_be_empty
 from decisions.plan import next_steps
 from errors import ErrorKind
-from tests.unit.support.states import H0, H1, H2, H3, at_rest, lost_all, replica
+from tests.unit.support.states import H0, H1, H2, H3, H4, at_rest, lost_all, replica
 
 LOST = lost_all(at_rest())
 IN_MEMORY = replica(H0, link_up=False, has_keys=True)
@@ -57,6 +59,36 @@ def test_no_empty_start_while_data_may_exist(state: ClusterState, reason: str):
     assert not has_lost_all(asked)
     assert START_EMPTY not in next_steps(asked)
     assert reason in why_not_all_lost(asked)
+
+
+NEW_CONTAINER = ContainerView(ready=True, current=True)
+RENUMBERED = replace(
+    LOST,
+    host=H4,
+    planned=(H3, H4),
+    sentinels={},
+    pod=PodView(redis=NEW_CONTAINER, sentinel=NEW_CONTAINER),
+    volume=VolumeView(is_empty=True),
+)
+"""Juju 4.1 has scaled to zero and back."""
+
+
+def test_sentinels_wait_for_new_primary_if_all_units_have_new_numbers():
+    assert SetAppData(c.PRIMARY_KEY, H4) in next_steps(RENUMBERED)
+    other = replace(RENUMBERED, host=H3, is_leader=False)
+    assert WriteSentinelConf(H0) not in next_steps(other)
+    recorded = replace(RENUMBERED, recorded_primary=H4, recorded_units=(H3, H4))
+    assert WriteSentinelConf(H4) in next_steps(replace(recorded, host=H3, is_leader=False))
+    assert not {AllowEmptyPrimary(), START_EMPTY} & set(next_steps(recorded))
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [{"leaving": frozenset({H1})}, {"planned": (H2, H3, H4)}, {"units_known": False}],
+    ids=["one is leaving", "one remains", "units unknown"],
+)
+def test_recorded_primary_stays_while_a_recorded_unit_may_exist(changes: dict[str, object]):
+    assert SetAppData(c.PRIMARY_KEY, H4) not in next_steps(replace(RENUMBERED, **changes))
 
 
 def test_leader_starts_empty_if_configured():
