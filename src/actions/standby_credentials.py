@@ -8,6 +8,7 @@ import ops
 import constants as c
 import messages
 from context.hook import Hook
+from context.peers import ordinal
 from core.acl_policy import passwords
 from core.parsers.source import MAX_ADDRESSES
 from core.state import ClusterState
@@ -20,8 +21,8 @@ from loop.reconciler import execute, schedule_hook
 NAMED_UNITS = 3
 """The number of unit hostnames in the ``replicas`` result of ``get-follower-credentials``.
 
-The result always names units 0, 1 and 2, even if some do not exist. This fixed list stays valid
-through failovers and scaling. The alternative, a Kubernetes Service, would need ``juju trust``.
+The result names the lowest unit and the next two, even if they do not exist yet. Once they are
+gone, a standby tries the replicas that the primary lists. A Service would need ``juju trust``.
 """
 
 
@@ -31,7 +32,8 @@ def get_follower_credentials(hook: Hook, event: ops.ActionEvent) -> dict[str, st
         password = passwords.new_password()
         _set_password(hook, state, password)
     external = state.exposure.record
-    hosts = (hook.hosts.of(f"{state.app}/{number}") for number in range(NAMED_UNITS))
+    lowest = ordinal(state.unit(next(iter(state.planned), state.host)))
+    hosts = (hook.hosts.of(f"{state.app}/{lowest + index}") for index in range(NAMED_UNITS))
     results = {
         "address": f"{primary_service.service_host(state)}:{c.REDIS_PORT}",
         "replicas": ",".join(f"{host}:{c.REDIS_PORT}" for host in hosts),

@@ -141,6 +141,8 @@ class ClusterState(Value):
     units_known: bool = True
     """Whether goal-state succeeded. If not, ``planned`` is the list that the leader last
     stored."""
+    removes_lowest_units: bool = False
+    """Whether a scale-down removes the lowest units for good, as from Juju 4.1."""
     leaving: frozenset[str] = frozenset()
 
     # The leader stores these values in the peer application databag. A ``*_committed`` flag is

@@ -175,6 +175,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
     units, peers, host = _units(hook, trigger), hook.peers, hook.hosts.of
     planned = tuple(host(unit) for unit in units.staying)
     config = _config(hook)
+    juju = hook.model.juju_version
     return ClusterState(
         app=hook.model.app.name,
         host=hook.host,
@@ -186,6 +187,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         planned=planned,
         not_joined=frozenset(planned) - peers.joined,
         units_known=units.known,
+        removes_lowest_units=(juju.major, juju.minor) >= (4, 1),
         leaving=frozenset(host(unit) for unit in units.leaving),
         trigger=trigger,
         recorded_primary=peers.primary,

@@ -8,6 +8,7 @@ from core.acl_policy.acl import User
 from core.state import ClusterState
 from core.values.redis_interface import Client
 from core.values.valkey_interface import ValkeyClient
+from decisions.clients.primary_service import service_host
 from decisions.security import password_rotation, plain_port
 
 
@@ -34,4 +35,8 @@ def keeps_password(state: ClusterState, user: User, published_version: int) -> b
 
 
 def sentinel_addresses(state: ClusterState) -> str:
-    return ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned)
+    hosts = list(state.planned)
+    if state.removes_lowest_units:
+        # Many clients read the list only once, and scaling may remove every unit in it.
+        hosts.append(service_host(state, "-endpoints"))
+    return ",".join(f"{host}:{c.SENTINEL_PORT}" for host in hosts)

@@ -53,6 +53,12 @@ def test_results_are_valid_replicate_from_secret(juju: Juju):
     assert found.replicas == tuple(f"{host(number)}:6379" for number in range(3))
 
 
+def test_replicas_begin_at_lowest_remaining_unit(juju: Juju):
+    juju.leader, juju.gone = 1, {0}
+    found = source.parse(juju.action(1, GET))
+    assert found.replicas == tuple(f"{host(number)}:6379" for number in (1, 2, 3))
+
+
 def test_exposed_application_returns_external_addresses(juju: Juju):
     record = ExposureRecord("NodePort", primary=("a:1", "b:1"), replicas=("a:2", "b:2"))
     juju.app_data[c.EXPOSURE_KEY] = record.encode()

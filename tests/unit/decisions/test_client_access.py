@@ -29,6 +29,7 @@ from core.values.valkey_interface import ClientRequest, ValkeyClient
 from decisions import plan
 from decisions.clients import client_access, primary_service, redis_clients
 from decisions.clients.client_access import RevokeSecret
+from decisions.clients.connection_details import sentinel_addresses
 from decisions.clients.redis_clients import ShareCredentials
 from decisions.security import password_rotation
 from decisions.security.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
@@ -126,6 +127,12 @@ def test_every_unit_publishes_primary_address(is_leader: bool):
     new = Client(1, "shop")
     state = related(new, credentials=CREDENTIALS, is_leader=is_leader, host=H1)
     assert publish_unit(1, UNIT_DATA) in plan.next_steps(state)
+
+
+def test_sentinel_addresses_outlast_all_units_if_juju_removes_the_lowest():
+    state = replace(related(SERVED), removes_lowest_units=True)
+    expected = ",".join(f"{host}:26379" for host in (*HOSTS, f"{APP}-endpoints"))
+    assert sentinel_addresses(state) == expected
 
 
 def test_primary_host_is_published_without_service():
