@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, RELAXED, ROLL_LIMIT_S, Cluster
+from tests.lab.helpers.sizes import form_with_trust, wait_for_limits, wait_for_volumes
 
 pytestmark = pytest.mark.long
 
@@ -18,27 +19,6 @@ def sized(name: str, folder: Path, config: dict[str, str], **settings: int | str
     return cluster
 
 
-def form_with_trust(cluster: Cluster, units: int) -> None:
-    cluster.deploy(units, cluster.config, {})
-    cluster.model.trust(APP)
-    if size := cluster.config.get("memory"):
-        wait_for_limits(cluster, [f"{size}i"] * units)
-    cluster.until_formed(units)
-
-
-def wait_for_limits(cluster: Cluster, wanted: list[str | None]) -> None:
-    def problems() -> list[str]:
-        found = [
-            each["resources"].get("limits", {}).get("memory")
-            for _, pod in sorted(cluster.model.objects("pods").items())
-            for each in pod["spec"]["containers"]
-            if each["name"] == "redis"
-        ]
-        return cluster.rolling() if found == wanted else [f"the limits are {found}"]
-
-    cluster.until(problems, ROLL_LIMIT_S)
-
-
 def cpu_of(cluster: Cluster) -> set[tuple[str, str, str]]:
     return {
         (each["name"], kind, amounts["cpu"])
@@ -47,19 +27,6 @@ def cpu_of(cluster: Cluster) -> set[tuple[str, str, str]]:
         for kind, amounts in each["resources"].items()
         if "cpu" in amounts
     }
-
-
-def wait_for_volumes(cluster: Cluster, size_mb: int) -> None:
-    def problems() -> list[str]:
-        claims = cluster.model.objects("persistentvolumeclaims").values()
-        found = [each["status"]["capacity"]["storage"] for each in claims]
-        return [] if found == [f"{size_mb}Mi"] * len(cluster.units()) else [str(found)]
-
-    cluster.until(problems, ROLL_LIMIT_S)
-    cluster.settle()
-    for unit in cluster.units():
-        df = cluster.model.exec(unit, "redis", ["df", "-m", "--output=size", "/var/lib/redis"])
-        assert df.stdout.split()[-1] == str(size_mb)
 
 
 def add_data(cluster: Cluster, size_mb: int) -> None:
