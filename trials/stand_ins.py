@@ -209,6 +209,9 @@ def _kubectl(words: list[str]) -> int:
                 "and kubectl -n MODEL delete pod POD"
             )
     unit = "/".join(pod.rsplit("-", 1))
+    if pod.startswith("statefulset/"):
+        # kubectl takes any running pod.
+        unit = f"{pod.removeprefix('statefulset/')}/leader"
     return _lab(Model(model), "exec", *flags, unit, container, *command)
 
 

@@ -53,6 +53,17 @@ def test_documented_options_are_valid(tmp_path: Path, monkeypatch: pytest.Monkey
         assert not any(violated(strictest, *each) for each in lines)
 
 
+def test_documented_commands_name_no_unit_by_number():
+    """Juju 4.1 removes the lowest units, and never reuses their numbers."""
+    text = "\n".join(manual.PAGES).replace("\\\n", " ")
+    found = re.findall(r"(?:^ *|[`({] ?)((?:juju|kubectl) [^`\n]+)", text, re.MULTILINE)
+    assert any("/leader" in each for each in found) and any("-N" in each for each in found)
+    numbered = re.compile(
+        r"\b(redis-k8s|APP|cache|main|standby|copy)-\d+\b|[\s=][a-z][\w-]*/\d+\b"
+    )
+    assert [each for each in found if numbered.search(each)] == []
+
+
 def test_documented_action_parameters_are_valid():
     ours = [rest for unit, *rest in commands("run") if OURS.fullmatch(unit)]
     assert ours
