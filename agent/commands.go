@@ -87,7 +87,7 @@ partition of the StatefulSet and applies the options memory and cpu.`, asService
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(withCluster(serveMetrics))},
 	{"wake-charm", "NAME [SENDER]", `Sends the charm a Pebble notice when another command requests one, or the charm does on the
 socket NAME. While the service on the socket SENDER runs, it leaves the sending to that one.
-Runs as root, because some Juju versions read only root's notices.`, wakeCharm},
+It trusts its own user on the socket, so it must not run as the Redis user.`, wakeCharm},
 	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
 agent has exited.`, untilStopped(linger)},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},

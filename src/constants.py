@@ -125,7 +125,7 @@ Pebble service HELPERS_SERVICE."""
 DATA_CHECK = "data"
 """Pebble readiness check that passes once Redis has its data."""
 HELPERS_SERVICE = "helpers"
-"""Pebble service with all that needs root: it sends notices, and keeps Pebble running in a
+"""The only Pebble service that runs as root: it sends notices, and keeps Pebble running in a
 terminating pod. In ``sentinel`` it also maintains /etc/hosts and the Kubernetes objects."""
 
 REDIS_PORT = 6379

@@ -38,7 +38,7 @@ _HELPERS = {
     c.REDIS: f"linger 'wake-charm {c.REDIS} {c.SENTINEL}'",
     c.SENTINEL: f"linger 'wake-charm {c.SENTINEL}' keep-names keep-service",
 }
-"""The pod agent's commands that need root. For safety, they read only root-owned files."""
+"""The pod agent's commands that run as root. For safety, they read only root-owned files."""
 
 
 def fingerprint(state: ClusterState) -> str:

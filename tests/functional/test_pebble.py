@@ -142,7 +142,7 @@ def test_redis_user_sends_pebble_notices_through_root_service(configured: Contai
         "the service reads its pipe",
     )
     configured.as_user(f"{c.AGENT} +reboot ''")
-    # Query only root's own notices, as older Juju versions do.
+    # Query only root's own notices, which shows that the service has sent this one.
     wait_until(
         lambda: c.NOTICE_KEY in [each.key for each in configured.ops.get_notices()],
         "the notice is recorded",
