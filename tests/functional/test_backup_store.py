@@ -537,9 +537,18 @@ def test_proxy_error_is_reported_without_credentials(fake):
     fake.intercept = lambda _: Reply(407)
     proxies = {"https": fake.endpoint.replace("//", "//me:secret@")}
     assert error_of(store_at(fake, "s3", 60, proxies, endpoint="store.invalid").names) == (
-        f"https://store.invalid by the proxy 127.0.0.1:{fake.server_port}: "
+        "https://store.invalid by juju-https-proxy: "
         "Tunnel connection failed: 407 Proxy Authentication Required"
     )
+
+
+@pytest.mark.parametrize("kind", ["s3", "azure", "gcs"])
+def test_unreachable_proxy_is_reported_without_its_url(fake, kind):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        proxies = {"http": f"http://me:secret@127.0.0.1:{closed.getsockname()[1]}"}
+        error = error_of(store_at(fake, kind, proxies=proxies).names)
+    assert error == f"{fake.endpoint} by juju-http-proxy: Connection refused"
 
 
 def test_tls_is_tunnelled_through_proxy(fake, tmp_path):

@@ -76,7 +76,8 @@ class Route(Value):
         if self.has_bucket_in_host:
             address += " (s3-uri-style=host)"
         if self.proxy:
-            address += f" by the proxy {self.proxy.netloc}"
+            # With an unescaped "/" in the password, even the host and port are credentials.
+            address += f" by juju-{self.url.scheme}-proxy"
         return address
 
 
