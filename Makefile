@@ -40,7 +40,7 @@ FUNCTIONAL := tests/functional
 LAB := tests/lab lab/selftests trials/selftests
 ALL := $(LAB) $(FUNCTIONAL) $(UNIT)
 USUAL_TESTS := not long and not extended
-SCRIPTS := dispatch src/wrong-python scripts/setup scripts/go-licenses .ci/run $(wildcard trials/bin/*)
+SCRIPTS := dispatch src/wrong-python scripts/setup scripts/go-licenses .ci/run spread/.extension $(wildcard trials/bin/*)
 SHFMT := $(BIN)/shfmt -i 4 -ci
 # pyproject.toml disables pytest-operator for all other runs.
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
@@ -195,6 +195,11 @@ controller: ## Install MicroK8s and Juju on this machine, and bootstrap; needs s
 
 integration: $(setup_done) ## The packed charm on the current controller (ARGS: see tests/integration/conftest.py)
 	$(INTEGRATION) $(ARGS)
+
+# Only the snap contains Spread; the charmcraft in .venv does not.
+charmcraft-test: ## `charmcraft test`: pack, then both targets above on a new machine; needs snapd and LXD (JUJU, ARGS)
+	sudo snap install charmcraft --classic
+	/snap/bin/charmcraft test
 
 ##@ Fault injection
 
