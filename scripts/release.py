@@ -17,6 +17,8 @@ from pathlib import Path
 
 import yaml
 
+from scripts.pack import BASE
+
 LIBRARY = "charms.redis_k8s.v0.redis"
 LIBRARY_OWNER = "redis-k8s"
 """Charmhub accepts no new libraries, so no other charm can publish this one."""
@@ -34,6 +36,7 @@ class ReleaseError(Exception):
 class Packed:
     path: Path
     name: str
+    base: str
     architectures: frozenset[str]
     resources: Mapping[str, str | None]
     """The image of each resource; None for a file."""
@@ -43,12 +46,12 @@ class Packed:
         try:
             with zipfile.ZipFile(path) as archive:
                 metadata = yaml.safe_load(archive.read("metadata.yaml"))
-                bases = yaml.safe_load(archive.read("manifest.yaml"))["bases"]
-        except (OSError, KeyError, zipfile.BadZipFile) as e:
+                (base,) = yaml.safe_load(archive.read("manifest.yaml"))["bases"]
+        except (OSError, KeyError, ValueError, zipfile.BadZipFile) as e:
             raise ReleaseError(f"{path} is not a packed charm: {e}") from e
-        architectures = frozenset(each for base in bases for each in base["architectures"])
+        system, architectures = f"{base['name']}@{base['channel']}", base["architectures"]
         images = {key: each.get("upstream-source") for key, each in metadata["resources"].items()}
-        return cls(path, metadata["name"], architectures, images)
+        return cls(path, metadata["name"], system, frozenset(architectures), images)
 
 
 def release(charm: str, files: Sequence[Path], channel: str) -> None:
@@ -74,6 +77,9 @@ def _check(charm: str, packed: Sequence[Packed]) -> None:
     if not packed:
         raise ReleaseError(f"there is no {charm}_*.charm: run make pack CHARM_NAME={charm}")
     for each in packed:
+        # A file of an earlier version may still lie beside the new ones.
+        if each.base != BASE:
+            raise ReleaseError(f"{each.path} is for {each.base}, not {BASE}: delete it")
         if (each.name, each.resources) != (charm, packed[0].resources):
             raise ReleaseError(f"{each.path} has another name or other resources: pack it again")
     needed = {architecture for each in packed for architecture in each.architectures}

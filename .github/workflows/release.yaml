@@ -2,12 +2,12 @@ name: Release to edge
 
 on:
   push:
-    branches: [main]
+    tags: ["v[0-9]*"]
 
 permissions:
   contents: read
 
-# Publish one commit at a time, in order.
+# Publish one tag at a time.
 concurrency: release
 
 env:
@@ -21,7 +21,7 @@ jobs:
   check:
     name: Release check
     needs: test
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 300
     strategy:
       fail-fast: false
@@ -48,62 +48,48 @@ jobs:
       # The lab builds its images from Debian's packages; see lab/README.md.
       LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       # Some of the images come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      - uses: actions/setup-python@v6
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }} IMAGE=upstream-source
 
   pack:
     needs: test
     strategy:
       matrix:
-        # The platforms of charmcraft.yaml.
-        base: [ubuntu@22.04, ubuntu@24.04]
-        architecture: [amd64, arm64]
-        include:
-          - { base: ubuntu@22.04, python: "3.10" }
-          - { base: ubuntu@24.04, python: "3.12" }
-          - { architecture: amd64, runner: ubuntu-24.04 }
-          - { architecture: arm64, runner: ubuntu-24.04-arm }
-    # pip chooses wheels for the runner's C library. `make pack` fails if the base's is too old for one.
+        # The platforms of charmcraft.yaml. Each runner has the base's Python and C library.
+        runner: [ubuntu-26.04, ubuntu-26.04-arm]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - run: make pack
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with:
-          python-version: ${{ matrix.python }}
-      # The version of .python-version.
-      - uses: actions/setup-python@v6
-      - run: make pack BASE=${{ matrix.base }}
-      - uses: actions/upload-artifact@v4
-        with:
-          name: charm-${{ matrix.base }}-${{ matrix.architecture }}
+          name: charm-${{ matrix.runner }}
           path: "*.charm"
           if-no-files-found: error
 
   release:
     needs: [check, pack]
     # charmcraft copies the image with skopeo 1.6 or newer.
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@9000827ccba6bdab643e8b6fd33ac0654aef8333 # v8.0.2
         with:
           pattern: charm-*
           merge-multiple: true
-      - uses: actions/setup-python@v6
       - run: make release CHANNEL=latest/edge
         env:
           CHARMCRAFT_AUTH: ${{ secrets.CHARMCRAFT_AUTH }}

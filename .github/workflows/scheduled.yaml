@@ -16,82 +16,76 @@ env:
 jobs:
   audit:
     name: Known vulnerabilities
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
       - run: make audit
 
   long:
     name: Long tests
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
         part: [core, features, components]
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       # Some of the images come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }} IMAGE=upstream-source
 
   faults:
     name: Random faults
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }} IMAGE=upstream-source
 
   mixed:
     name: Operator commands under faults
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       # Two of the images come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }} IMAGE=upstream-source
 
   pitr:
     name: Random faults with continuous backup
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make chaos-pitr IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make chaos-pitr IMAGE=upstream-source
 
   quorum:
     name: Random faults with WAIT
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         without: ["", "1"]
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-quorum SEED=${{ github.run_number }} OFF=${{ matrix.without }} IMAGE=upstream-source PYTHON=${{ env.pythonLocation }}/bin/python
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-quorum SEED=${{ github.run_number }} OFF=${{ matrix.without }} IMAGE=upstream-source

@@ -21,9 +21,13 @@ def install_skopeo(folder: Path) -> None:
     (folder / "skopeo").chmod(0o755)
 
 
-def packed_charm(path: Path, name: str = "redis-k8s", architecture: str = "amd64") -> Path:
+def packed_charm(
+    path: Path, name: str = "redis-k8s", architecture: str = "amd64", base: str = "ubuntu@26.04"
+) -> Path:
     metadata = yaml.safe_load(METADATA.read_text()) | {"name": name}
+    system, _, channel = base.partition("@")
+    bases = [{"name": system, "channel": channel, "architectures": [architecture]}]
     with zipfile.ZipFile(path, "w") as archive:
         archive.writestr("metadata.yaml", yaml.safe_dump(metadata, sort_keys=False))
-        archive.writestr("manifest.yaml", f"bases: [{{architectures: [{architecture}]}}]")
+        archive.writestr("manifest.yaml", yaml.safe_dump({"bases": bases}))
     return path

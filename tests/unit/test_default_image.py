@@ -39,4 +39,4 @@ def test_workflows_run_lab_on_real_default_image():
     # Only the lab needs root.
     commands = re.findall(r"run: sudo .*", text)
     assert commands
-    assert all(f" IMAGE={server_image.DEFAULT_REFERENCE} " in each for each in commands)
+    assert all(f"IMAGE={server_image.DEFAULT_REFERENCE}" in each.split() for each in commands)

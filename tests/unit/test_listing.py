@@ -19,7 +19,7 @@ WORKFLOWS = sorted((ROOT / ".github/workflows").iterdir())
 STALE = "run `make lock`"
 
 
-def read(name: str | Path) -> dict[str, Any]:
+def read(name: str | Path) -> dict[Any, Any]:
     return yaml.safe_load((ROOT / name).read_text())
 
 
@@ -100,6 +100,23 @@ def test_workflow_runs_only_make_targets(workflow: Path):
     only_make = rf"(sudo \S+ )?make( ({'|'.join(targets)}))+( [A-Z_]+=[\w@/.-]*)*"
     assert commands
     assert [command for command in commands if not re.fullmatch(only_make, command)] == []
+
+
+@pytest.mark.parametrize("workflow", WORKFLOWS, ids=lambda path: path.name)
+def test_workflow_pins_each_action_to_the_commit_of_a_release(workflow: Path):
+    actions = re.findall(r"uses: ([^.].*)", workflow.read_text())
+    assert actions
+    assert [each for each in actions if not re.fullmatch(r"\S+@\w{40} # v[\d.]+", each)] == []
+
+
+def test_integration_tests_run_for_every_change_of_main():
+    workflow = read(".github/workflows/test.yaml")
+    # YAML reads the key "on" as true.
+    assert workflow[True]["push"] == {"branches": ["main"]}
+    assert workflow["jobs"]["integration"]["strategy"]["matrix"]["juju"] == [
+        "3.6/stable",
+        "4.0/stable",
+    ]
 
 
 def test_dependabot_covers_all_go_modules():

@@ -3,7 +3,6 @@
 
 """`make release`, against a fake charmcraft."""
 
-import itertools
 import os
 import re
 import subprocess
@@ -14,15 +13,15 @@ from types import ModuleType
 import pytest
 import yaml
 
-from lab.bases import PYTHONS
 from scripts.release import ReleaseError, release
 from tests.fakes.publishing import install_skopeo, packed_charm
 
 pytestmark = pytest.mark.hooks
 
 ROOT = Path(__file__).parents[2]
-JOBS = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())["jobs"]
-RUNNERS = {"amd64": "ubuntu-24.04", "arm64": "ubuntu-24.04-arm"}
+WORKFLOW = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())
+JOBS = WORKFLOW["jobs"]
+RUNNERS = {"ubuntu@26.04:amd64": "ubuntu-26.04", "ubuntu@26.04:arm64": "ubuntu-26.04-arm"}
 CHARMCRAFT = """#!/bin/sh
 echo "$@" >>"$(dirname "$0")/calls"
 [ "$DOCKER_HOST" = unix:///dev/null ] && [ "$1" != "$FAILING" ] || exit 1
@@ -82,7 +81,7 @@ def test_make_release_uploads_only_the_files_of_its_name(calls: Path, tmp_path: 
 
 def test_workflow_releases_once_on_runner_with_recent_skopeo():
     (job,) = [each for each in JOBS.values() if "make release " in str(each)]
-    assert job["runs-on"] == "ubuntu-24.04"
+    assert job["runs-on"] == "ubuntu-26.04"
     assert "strategy" not in job
 
 
@@ -91,16 +90,16 @@ def test_workflow_releases_only_after_the_release_check():
     assert any(" make release-check PARTS=${{ matrix.part }}" in each for each in commands)
 
 
-def test_workflow_packs_every_platform_with_its_python_on_its_architecture():
-    matrix = JOBS["pack"]["strategy"]["matrix"]
-    pythons = {each["base"]: each["python"] for each in matrix["include"] if "base" in each}
-    runners = {
-        each["architecture"]: each["runner"] for each in matrix["include"] if "runner" in each
-    }
-    packed = set(map(":".join, itertools.product(matrix["base"], matrix["architecture"])))
-    assert packed == set(yaml.safe_load((ROOT / "charmcraft.yaml").read_text())["platforms"])
-    assert pythons == {base: PYTHONS[base] for base in matrix["base"]}
-    assert runners == RUNNERS
+def test_only_a_tag_publishes():
+    # YAML reads the key "on" as true.
+    assert WORKFLOW[True] == {"push": {"tags": ["v[0-9]*"]}}
+    texts = {path.name: path.read_text() for path in (ROOT / ".github/workflows").iterdir()}
+    assert [name for name, text in texts.items() if "secrets" in text] == ["release.yaml"]
+
+
+def test_workflow_packs_every_platform_on_its_own_system():
+    platforms = yaml.safe_load((ROOT / "charmcraft.yaml").read_text())["platforms"]
+    assert JOBS["pack"]["strategy"]["matrix"] == {"runner": [RUNNERS[each] for each in platforms]}
     assert JOBS["pack"]["runs-on"] == "${{ matrix.runner }}"
 
 
@@ -119,6 +118,7 @@ def test_each_package_has_wheel_for_base(machine: str, packer: ModuleType):
     ("second", "failing", "text"),
     [
         ({"name": "other"}, "", "b.charm has another name"),
+        ({"base": "ubuntu@24.04"}, "", "b.charm is for ubuntu@24.04, not ubuntu@26.04"),
         ({"architecture": "s390x"}, "", "lists no image for s390x"),
         ({}, "revisions", "charmcraft revisions redis-k8s failed"),
         ({}, "publish-lib", "charmcraft publish-lib .* failed"),
