@@ -69,7 +69,7 @@ def status_rows(state: ClusterState) -> list[Row]:
     """Return one row per unit, with departing units last."""
     primaries = [view for view in state.redis.values() if view.is_primary]
     primary_offset = max((view.offset_bytes for view in primaries), default=None)
-    hosts = [*state.planned, *sorted(state.leaving)]
+    hosts = [*state.planned, *sorted(state.leaving, key=lambda host: (len(host), host))]
     return [_row(state, host, primary_offset) for host in hosts]
 
 

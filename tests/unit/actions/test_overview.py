@@ -113,3 +113,9 @@ def test_refusal_states_only_known_facts(guard: int, reply: overview.FenceReply,
     view = primary(connected_replicas=1, settings={"min-replicas-to-write": str(guard)})
     results = overview.refusal_results(with_redis(at_rest(), h0=view), {H0: reply})
     assert results == ({"writes-refused": f"redis-k8s/0: {text}"} if text else {})
+
+
+def test_departing_units_are_listed_by_number():
+    state = replace(at_rest(size=1), leaving=frozenset({"redis-k8s-10", "redis-k8s-9"}))
+    units = [row["unit"] for row in overview.status_rows(state)]
+    assert units == ["redis-k8s/0", "redis-k8s/9", "redis-k8s/10"]
