@@ -21,7 +21,13 @@ COPIED = ("LICENSE", "dispatch", "icon.svg", "requirements.txt", "templates")
 """What the charm needs besides ``src``, which the plugin copies."""
 HASHED = ("agent", "dispatch", "requirements.txt", "src", "templates")
 """The source that distinguishes two builds of one version."""
-UNUSED = ("**/__pycache__", "**/*.pyi")
+UNUSED = (
+    "**/__pycache__",
+    # In an archive, the folder with the types of an extension module would hide that module.
+    "**/*.pyi",
+    # The charm uses no time zone, and each hook would read 600 more names from the archive.
+    "tzdata",
+)
 """Patterns of the packages' files that are left out."""
 ON_DISK = ("**/*.so", "botocore/data", "*.zip")
 """Patterns of the files that cannot be read from an archive; see src/sitecustomize.py."""
@@ -77,6 +83,7 @@ def _pack_packages(charm: Path) -> None:
         (packages,) = venv.move_into(scratch).glob("lib/python*/site-packages")
         packages.move(venv)
     _remove(_matches(venv, UNUSED))
+    # botocore describes hundreds of services, in 2,000 files.
     _remove(service for service in venv.glob("botocore/data/*/") if service.name != "s3")
     for module in list(venv.rglob("*.py")):
         _compile(module, charm)

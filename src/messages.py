@@ -212,10 +212,6 @@ MODULE_STAYS = "Cannot disable a module, so add it to modules again: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
 NO_FILES = "Not enough certificates found: attach {files} or relate certificates"
 """Do not change the start of this message: users' scripts match on it."""
-NO_FILE_RESOURCES = (
-    "Not enough certificates found: this build takes no files, so relate certificates to a "
-    "provider that sends its root CA"
-)
 NOT_PEM = "{name} is not in PEM format: convert it with openssl, or save it as UTF-8"
 PEM_LABEL = "{name} has a block labelled {label}: convert it with openssl x509"
 PEM_ESCAPES = r"{name} has escapes such as \n: replace them with line breaks"

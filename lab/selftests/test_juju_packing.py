@@ -110,6 +110,44 @@ def test_override_build_script_runs(source: Path, tmp_path: Path):
     assert (tmp_path / "out/version").read_text().startswith("Python 3.")
 
 
+def _use_uv_plugin(source: Path, script: str, prime: list[str]) -> None:
+    declared = yaml.safe_load((source / "charmcraft.yaml").read_text(encoding="utf-8"))
+    declared["platforms"] = {"ubuntu@26.04:amd64": None}
+    declared["parts"]["charm"] = {"plugin": "uv", "override-build": script, "prime": prime}
+    (source / "charmcraft.yaml").write_text(yaml.safe_dump(declared), encoding="utf-8")
+
+
+@pytest.mark.parametrize("base", [bases.OWN, "ubuntu@24.04", "ubuntu@26.04"])
+def test_uv_plugin_installs_src_lib_and_environment_for_declared_base(
+    source: Path, tmp_path: Path, base: str
+):
+    script = 'cd "$CRAFT_PART_INSTALL"; echo * venv/*/*/* $(python3 --version) >dispatch'
+    _use_uv_plugin(source, script, ["dispatch", "src", "venv"])
+    pack(source, tmp_path / "out", tmp_path / "cache", base)
+    found = (tmp_path / "out/dispatch").read_text()
+    assert found.startswith("lib src venv venv/lib/python3.14/site-packages Python 3.14.")
+    assert (tmp_path / "out/src/charm.py").exists() and not (tmp_path / "out/lib").exists()
+
+
+@pytest.mark.parametrize(
+    ("prime", "text"), [(["docs"], "docs is in the prime list"), (["src"], "its own dispatch")]
+)
+def test_incomplete_uv_build_is_rejected(
+    source: Path, tmp_path: Path, prime: list[str], text: str
+):
+    _use_uv_plugin(source, "craftctl default", prime)
+    with pytest.raises(PackingError, match=text):
+        pack(source, tmp_path / "out", tmp_path / "cache")
+
+
+def test_newest_base_needs_no_other_python(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setenv("PYENV_ROOT", str(tmp_path))
+    assert python_packages("", tmp_path, "ubuntu@26.04") == python_packages("", tmp_path)
+    with pytest.raises(BaseError, match="python3.12 of the base ubuntu@24.04 is not installed"):
+        bases.interpreter("ubuntu@24.04")
+
+
 def test_override_build_is_cached_until_source_changes(source: Path, tmp_path: Path):
     declared = yaml.safe_load((source / "charmcraft.yaml").read_text(encoding="utf-8"))
     script = 'cat /proc/sys/kernel/random/uuid >"$CRAFT_PART_INSTALL/version"'

@@ -154,9 +154,6 @@ def _from_files(model: ops.Model) -> Material:
 def _attached(model: ops.Model, name: str) -> str:
     try:
         return model.resources.fetch(name).read_bytes().decode(errors="replace")
-    except NameError as e:
-        # ops raises this for a resource that metadata.yaml lacks: see `make pack TLS_FILES=no`.
-        raise MaterialError(messages.NO_FILE_RESOURCES) from e
     except (ops.ModelError, OSError) as e:
         # Juju reports "not found" only for a resource that was never attached.
         if isinstance(e, ops.ModelError) and "not found" not in str(e):

@@ -1,15 +1,16 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A clean checkout packed by charmcraft's own parts, builder and linters, for each base."""
+"""A clean checkout packed by charmcraft's own parts and linters."""
 
+import marshal
 import os
 import re
 import shutil
 import subprocess
 import sys
 import zipfile
-from collections.abc import Mapping
+from importlib.util import MAGIC_NUMBER, source_hash
 from pathlib import Path
 
 import pytest
@@ -17,14 +18,13 @@ import yaml
 from charmcraft import linters
 from charmcraft.models.lint import LintResult
 from craft_platforms import DebianArchitecture
-from packaging.requirements import Requirement
 
 import scripts.pack
 from lab import bases
-from lab.bases import BaseError
 from lab.client import cache
 from lab.packing import pack
-from scripts.pack import GLIBC
+from scripts.assemble import version
+from scripts.pack import BASE
 from tests.functional.helpers.fake_store import FakeStore
 
 pytestmark = pytest.mark.extended
@@ -73,12 +73,11 @@ def checkout(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 class Packed:
-    """The result of `make pack` for a base: the archive ``file``, unpacked in ``charm``."""
+    """The result of `make pack`: the archive ``file``, unpacked in ``charm``."""
 
-    def __init__(self, base: str, checkout: Path, work: Path):
-        self.base = base
-        self.python = bases.python_home(base, work / "python")
-        self.file = scripts.pack.pack(checkout, base, work)
+    def __init__(self, checkout: Path, work: Path):
+        self.python = bases.python_home(BASE, work / "python")
+        self.file = scripts.pack.pack(checkout, work)
         self.charm = work / "charm"
         pack(self.file, self.charm, cache())
 
@@ -96,35 +95,27 @@ class Packed:
         )
 
 
-OLDER, LATEST = sorted(GLIBC)
-
-
-@pytest.fixture(scope="module", params=[pytest.param(OLDER, marks=pytest.mark.long), LATEST])
-def packed(
-    request: pytest.FixtureRequest, checkout: Path, tmp_path_factory: pytest.TempPathFactory
-) -> Packed:
-    try:
-        bases.interpreter(request.param)
-    except BaseError as e:
-        pytest.skip(str(e))
-    return Packed(request.param, checkout, tmp_path_factory.mktemp("packed"))
+@pytest.fixture(scope="module")
+def packed(checkout: Path, tmp_path_factory: pytest.TempPathFactory) -> Packed:
+    return Packed(checkout, tmp_path_factory.mktemp("packed"))
 
 
 def test_charmcraft_linters_pass(packed: Packed):
-    results = {check.name: check.get_result(packed.charm) for check in _checkers()}
+    outcomes = {check.name: check.get_result(packed.charm).result for check in _checkers()}
+    # As for every charm with the uv plugin: charmcraft looks for the folder venv/ops.
+    assert outcomes.pop("framework") == LintResult.UNKNOWN
     bad = {LintResult.ERROR, LintResult.WARNING, LintResult.FATAL, LintResult.UNKNOWN}
-    assert {name: r.text for name, r in results.items() if r.result in bad} == {}
-    outcomes = {name: result.result for name, result in results.items()}
-    assert outcomes["language"] == "python" and outcomes["framework"] == "operator"
-    for name in ("metadata", "entrypoint", "ops-main-call", "juju-config", "juju-actions"):
+    assert {name: result for name, result in outcomes.items() if result in bad} == {}
+    assert outcomes["language"] == "python"
+    for name in ("metadata", "entrypoint", "juju-config", "juju-actions"):
         assert outcomes[name] == LintResult.OK, name
 
 
 def test_archive_has_manifest_metadata_and_primed_files(packed: Packed, checkout: Path):
     architecture = DebianArchitecture.from_host().value
-    assert packed.file.name == f"redis-k8s_{packed.base}-{architecture}.charm"
+    assert packed.file.name == f"redis-k8s_{BASE}-{architecture}.charm"
     (base,) = yaml.safe_load((packed.charm / "manifest.yaml").read_text())["bases"]
-    channel = packed.base.removeprefix("ubuntu@")
+    channel = BASE.removeprefix("ubuntu@")
     assert base == {"name": "ubuntu", "channel": channel, "architectures": [architecture]}
     declared = {"metadata.yaml", "config.yaml", "actions.yaml"}
     for name in declared:
@@ -149,29 +140,51 @@ def test_every_charm_file_is_primed(packed: Packed, checkout: Path):
     assert left_out.isdisjoint(path.name for path in packed.charm.iterdir())
 
 
-def test_version_changes_with_source(packed: Packed, checkout: Path, tmp_path: Path):
-    source = shutil.copytree(checkout, tmp_path / "source", symlinks=True)
-    parts = yaml.safe_load((source / "charmcraft.yaml").read_text())["parts"]
-    build = parts["charm"]["override-build"]
-    hashing = build[build.index('cd "$CRAFT_PART_SRC"') : build.index('cd "$CRAFT_PART_INSTALL"')]
+def test_version_is_that_of_source(packed: Packed, checkout: Path):
+    assert (packed.charm / "version").read_text() == f"{version(checkout)}\n"
 
-    def version() -> str:
-        env = {**os.environ, "CRAFT_PART_SRC": source, "CRAFT_PART_INSTALL": tmp_path}
-        subprocess.run(["bash", "-ec", hashing], env=env, check=True)
-        return (tmp_path / "version").read_text()
 
-    (source / "src/charm.pyc").write_text("compiled")
-    first = version()
-    assert first == (packed.charm / "version").read_text()
-    assert re.fullmatch(r"\d+\+[0-9a-f]{12}\n", first)
-    (source / "templates/redis.conf.j2").write_text("changed")
-    assert version() != first
+def _dependency_files(charm: Path) -> dict[str, bytes]:
+    """Return the content of each packed file of a dependency, by its name in the wheel."""
+    files = {}
+    for path in filter(Path.is_file, (charm / "venv").rglob("*")):
+        if path.suffix == ".zip":
+            with zipfile.ZipFile(path) as archive:
+                files |= {name: archive.read(name) for name in archive.namelist()}
+        else:
+            files[str(path.relative_to(charm / "venv"))] = path.read_bytes()
+    return files
+
+
+def test_dependencies_are_files_of_their_wheels_or_their_bytecode(
+    packed: Packed, checkout: Path, tmp_path: Path
+):
+    # Without the cache, whose files a build links to and so could have changed.
+    sync = [sys.executable, "-m", "uv", "sync", "--frozen", "--no-dev", "--no-cache"]
+    env = {**os.environ, "UV_PROJECT_ENVIRONMENT": str(tmp_path), "UV_SYSTEM_CERTS": "true"}
+    subprocess.run([*sync, f"--python={sys.executable}"], cwd=checkout, env=env, check=True)
+    (wheels,) = tmp_path.glob("lib/python*/site-packages")
+
+    def is_original(name: str, content: bytes) -> bool:
+        if not name.endswith(".pyc"):
+            return content == (wheels / name).read_bytes()
+        source = (wheels / name.removesuffix("c")).read_bytes()
+        # The flag 1 marks unchecked hash-based bytecode (PEP 552).
+        header = MAGIC_NUMBER + b"\1\0\0\0" + source_hash(source)
+        code = compile(source, name, "exec", dont_inherit=True)
+        return content.startswith(header) and marshal.loads(content[len(header) :]) == code
+
+    files = _dependency_files(packed.charm)
+    assert [name for name, content in files.items() if not is_original(name, content)] == []
+    modules = {f"{path.relative_to(wheels)}c" for path in wheels.rglob("*.py")}
+    left_out = {name.partition("/")[0] for name in modules - files.keys()}
+    assert left_out == {"tzdata"}
 
 
 @pytest.mark.long
 def test_charm_takes_another_name(checkout: Path, tmp_path: Path):
-    file = scripts.pack.pack(checkout, LATEST, tmp_path, name="acme-redis")
-    assert file.name.startswith(f"acme-redis_{LATEST}-")
+    file = scripts.pack.pack(checkout, tmp_path, name="acme-redis")
+    assert file.name.startswith(f"acme-redis_{BASE}-")
     with zipfile.ZipFile(file) as archive:
         packed_metadata = yaml.safe_load(archive.read("metadata.yaml"))
     metadata = yaml.safe_load((checkout / "metadata.yaml").read_text())
@@ -192,6 +205,7 @@ def test_second_build_forgets_deleted_files(tmp_path: Path):
     kept = {
         "charmcraft.yaml": yaml.safe_dump(project),
         "metadata.yaml": (ROOT / "metadata.yaml").read_text(),
+        "scripts/go-licenses": (ROOT / "scripts/go-licenses").read_text(),
         "agent/go.mod": "module pod-agent",
         "agent/main.go": 'package main\nimport _ "pod-agent/part"\nfunc main() {}',
         "agent/part/kept.go": "package part",
@@ -200,6 +214,7 @@ def test_second_build_forgets_deleted_files(tmp_path: Path):
     for name, text in (kept | deleted).items():
         (source / name).parent.mkdir(parents=True, exist_ok=True)
         (source / name).write_text(text)
+    (source / "scripts/go-licenses").chmod(0o755)
 
     def build() -> tuple[bool, set[str]]:
         scripts.pack.build(source, tmp_path, Path(sys.prefix))
@@ -253,14 +268,41 @@ print(store.names(), len(store.read("a")) - PART_BYTES)
     assert (done.stdout, done.stderr) == ("['a'] 1\n", "")
 
 
-def test_packed_lightkube_has_what_a_request_imports(packed: Packed):
+def test_packed_lightkube_reads_a_pod(packed: Packed):
     code = """
-import httpx2, loop.kubernetes
+import httpx2, lightkube, loop.kubernetes
+from lightkube.resources.core_v1 import Pod
+pod = {"metadata": {"name": "redis-0", "creationTimestamp": "2027-01-01T00:00:00Z"}}
+transport = httpx2.MockTransport(lambda request: httpx2.Response(200, json=pod))
+config = lightkube.KubeConfig.from_server("https://127.0.0.1")
+client = lightkube.Client(config, namespace="model", transport=transport)
+print(client.get(Pod, "redis-0").metadata.creationTimestamp.year)
 httpx2.Client().close()
-print("imported")
 """
     done = packed.run("python3", "-c", code, PYTHONPATH=PATH)
-    assert (done.stdout, done.stderr) == ("imported\n", "")
+    assert (done.stdout, done.stderr) == ("2027\n", "")
+
+
+def test_packed_obstore_stores_objects(packed: Packed):
+    code = """
+from obstore.store import MemoryStore
+store = MemoryStore()
+store.put("a", b"kept")
+print(store.head("a")["last_modified"].tzname(), bytes(store.get("a").bytes()))
+"""
+    done = packed.run("python3", "-c", code, PYTHONPATH=PATH)
+    assert (done.stdout, done.stderr) == ("UTC b'kept'\n", "")
+
+
+def test_every_extension_module_loads(packed: Packed):
+    """Without theirs, PyYAML and MarkupSafe would silently fall back to slower code."""
+    venv = packed.charm / "venv"
+    files = sorted(str(path) for path in venv.rglob("*.so"))
+    names = [each.removeprefix(f"{venv}/").partition(".")[0].replace("/", ".") for each in files]
+    assert {"yaml._yaml", "markupsafe._speedups", "msgspec._core"} < set(names)
+    code = "import importlib as i, sys\nfor n in sys.argv[1:]: print(i.import_module(n).__file__)"
+    done = packed.run("python3", "-c", code, *names, PYTHONPATH=PATH)
+    assert (done.stdout.split(), done.stderr) == (files, "")
 
 
 def test_dispatch_starts_charm(packed: Packed):
@@ -276,12 +318,6 @@ def test_charm_contains_no_unneeded_files(packed: Packed):
     assert [path for path in files if path.suffix == ".pyi"] == []
     assert not (packed.charm / "hooks").exists()
     assert {"pip", "setuptools", "ops_tracing"}.isdisjoint(os.listdir(packed.charm / "venv"))
-
-
-def test_pyyaml_loads_its_c_extension(packed: Packed):
-    # Without the extension, PyYAML silently falls back to its slow parser.
-    done = packed.run("python3", "-c", "from yaml import CSafeLoader", PYTHONPATH=PATH)
-    assert done.returncode == 0, done.stderr
 
 
 def test_packed_bytecode_is_used_regardless_of_mtime(packed: Packed):
@@ -340,51 +376,13 @@ def test_tracing_works_with_its_packages_and_ops_runs_without_them(packed: Packe
         assert (done.stdout.strip(), done.stderr) == (is_traced, "")
 
 
-def test_hook_on_wrong_python_sets_blocked_status_with_fix(packed: Packed, tmp_path: Path):
-    tool = tmp_path / "status-set"
-    tool.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/status\n')
-    tool.chmod(0o755)
-    (tmp_path / "relation-ids").symlink_to("/bin/true")
-    other = next(base for base in GLIBC if base != packed.base)
-    try:
-        python = bases.python_home(other, tmp_path)
-    except BaseError as e:
-        pytest.skip(str(e))
-    path = f"{tmp_path}:{python / 'bin'}:/usr/bin:/bin"
-    env = {"PATH": path, "JUJU_UNIT_NAME": "redis-k8s/0", "JUJU_DISPATCH_PATH": "hooks/stop"}
-    done = packed.run("./dispatch", **env)
-    assert (done.returncode, done.stderr) == (0, "")
-    versions = bases.PYTHONS[packed.base], bases.PYTHONS[other]
-    assert (tmp_path / "status").read_text() == (
-        "blocked -- Packed for Python {}, this pod has {}: ".format(*versions)
-        + f"juju refresh redis-k8s --path ./redis-k8s_{other}-amd64.charm\n"
-    )
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("base", sorted(GLIBC))
-def test_every_requirement_has_wheel_for_base(base: str, tmp_path: Path):
-    version = bases.PYTHONS[base]
-    # pip would evaluate the markers for its own Python version.
-    wanted = _requirements({"python_version": version, "python_full_version": f"{version}.0"})
-    platforms = [f"--platform=manylinux_2_{n}_x86_64" for n in range(GLIBC[base], 16, -1)]
-    options = ["--dry-run", "--no-deps", "--only-binary=:all:", f"--target={tmp_path}"]
-    done = subprocess.run(
-        [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
-        + [*options, f"--python-version={version}", *platforms, *wanted],
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert done.returncode == 0, done.stderr
-
-
-def _requirements(environment: Mapping[str, str]) -> list[str]:
-    """Return the requirements that apply to an environment, without their markers."""
-    lines = (ROOT / "requirements.txt").read_text().splitlines()
-    found = [Requirement(line) for line in lines if line and not line.startswith("#")]
-    return [
-        f"{each.name}{each.specifier}"
-        for each in found
-        if each.marker is None or each.marker.evaluate(dict(environment))
-    ]
+def test_packed_tracing_records_spans(packed: Packed):
+    code = """
+import ops_tracing
+from opentelemetry.sdk.resources import Resource
+from opentelemetry.sdk.trace import TracerProvider
+with TracerProvider(resource=Resource.create()).get_tracer("a").start_as_current_span("b") as span:
+    print(span.is_recording())
+"""
+    done = packed.run("python3", "-c", code, PYTHONPATH=f"{PATH}:venv/tracing.zip")
+    assert (done.stdout, done.stderr) == ("True\n", "")

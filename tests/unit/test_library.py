@@ -5,6 +5,8 @@
 
 import ast
 import dataclasses
+import subprocess
+import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from types import MappingProxyType
@@ -389,3 +391,11 @@ def test_provider_publishes_primary_address(provider, monkeypatch):
     state = testing.State(relations={relation})
     after = provider.run(provider.on.relation_created(relation), state)
     assert "hostname" not in after.get_relation(relation.id).local_unit_data
+
+
+def test_library_uses_only_what_python_3_10_has():
+    """Client charms copy it, and run it on their own base."""
+    command = [sys.executable, "-m", "pyrefly", "check", "--python-version=3.10"]
+    command += [f"--python-interpreter-path={sys.executable}", redis.__file__]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr

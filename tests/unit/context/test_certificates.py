@@ -238,14 +238,6 @@ def test_intermediate_ca_is_trusted_with_its_root(unit: Unit):
     assert found.cert == issued.cert + intermediate.pem
 
 
-def test_build_without_file_resources_needs_a_provider_with_its_root(unit: Unit):
-    unit.meta = {"name": META["name"]}
-    issued = CertificateAuthority("below", ROOT_CA).issue("redis")
-    assert unit.attach(issued) == unit.receive(issued) == (None, messages.NO_FILE_RESOURCES)
-    material, problem = unit.receive(issued, ROOT_CA)
-    assert (material is not None, problem) == (True, "")
-
-
 def test_missing_root_comes_from_ca_file(unit: Unit):
     intermediate, other = CertificateAuthority("below", ROOT_CA), CertificateAuthority("other")
     issued = intermediate.issue("redis")
