@@ -23,7 +23,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal
+from typing import Literal, Self
 
 import dnslib
 
@@ -60,7 +60,7 @@ class _Rule:
     family: Family
 
     @classmethod
-    def between(cls, source: str | None, destination: str | None, family: Family) -> _Rule:
+    def between(cls, source: str | None, destination: str | None, family: Family) -> Self:
         return cls(
             source and in_family(source, family),
             destination and in_family(destination, family),

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Self
 
 from lab import LabError, Model
 from trials.cluster import CONTAINERS
@@ -28,7 +29,7 @@ class LogMarks:
     sizes: Mapping[Path, int] = field(default_factory=dict)
 
     @classmethod
-    def now(cls, model: Model) -> LogMarks:
+    def now(cls, model: Model) -> Self:
         """Return the current end position of each log."""
         _, lines = model.follow_log(sys.maxsize, 0.0)
         return cls(model, lines, {path: path.stat().st_size for path in _container_logs(model)})

@@ -12,6 +12,7 @@ import json
 import threading
 from collections.abc import Callable, Mapping, Set
 from dataclasses import dataclass
+from typing import Self
 
 from lab.images import Image
 from lab.kubernetes.kinds import Object
@@ -40,7 +41,7 @@ class Revision:
     annotations: Mapping[str, str]
 
     @classmethod
-    def of(cls, app: Application, template: Object) -> Revision:
+    def of(cls, app: Application, template: Object) -> Self:
         """Return the application's latest revision, with what clients added to ``template``.
 
         Before 4.1, Juju updates a StatefulSet by a strategic merge patch, which keeps them.

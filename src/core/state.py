@@ -8,7 +8,7 @@ Nodes are identified by host, the unit's DNS name, because IP addresses change.
 
 import re
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, Self
 
 import constants as c
 from core.acl_policy.acl import Credentials, CustomUser
@@ -111,7 +111,7 @@ class ChangedUnits(Value):
         return " ".join((str(self.since_s), *self.hosts)) if self.hosts else ""
 
     @classmethod
-    def decode(cls, text: str) -> ChangedUnits:
+    def decode(cls, text: str) -> Self:
         since_s, *hosts = text.split() or ["0"]
         return cls(tuple(hosts), int(since_s))
 

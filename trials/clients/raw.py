@@ -8,7 +8,7 @@ redis-py's client post-processes many replies, in ways that assume a particular 
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Self
 
 import redis
 from redis.backoff import NoBackoff
@@ -31,7 +31,7 @@ class Server:
     port: int = wire.REDIS_PORT
 
     @classmethod
-    def first_of(cls, access: wire.Access, port: int) -> Server:
+    def first_of(cls, access: wire.Access, port: int) -> Self:
         return cls(access.hosts[0], access.redis_password, port)
 
     @property

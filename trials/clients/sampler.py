@@ -16,6 +16,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Self
 
 import redis
 
@@ -53,7 +54,7 @@ class State(Record):
     is_eligible: bool
 
     @classmethod
-    def parse(cls, at_s: float, unit: str, info: Mapping[str, str]) -> State:
+    def parse(cls, at_s: float, unit: str, info: Mapping[str, str]) -> Self:
         is_primary = info["role"] == "master"
         rewrite = info["aof_rewrite_in_progress"], info["aof_rewrite_scheduled"]
         is_written = rewrite == ("0", "0") and info["aof_last_bgrewrite_status"] == "ok"

@@ -12,7 +12,7 @@ import ssl
 import sys
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
-from typing import Any
+from typing import Any, Self
 
 import redis
 from redis.backoff import NoBackoff
@@ -67,7 +67,7 @@ class Access:
         return json.dumps({**asdict(self), **more})
 
     @classmethod
-    def from_mapping(cls, settings: Mapping[str, Any]) -> Access:
+    def from_mapping(cls, settings: Mapping[str, Any]) -> Self:
         """Build the settings from parsed ``to_json`` output, ignoring extra keys."""
         return cls(
             name=settings["name"],

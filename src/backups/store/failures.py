@@ -7,6 +7,7 @@ import html
 import logging
 import re
 from collections.abc import Callable, Iterable
+from typing import Self
 
 import tenacity
 
@@ -63,7 +64,7 @@ class Refusal(Value):
     message: str
 
     @classmethod
-    def parse(cls, status: int, body: str, secrets: Iterable[str]) -> Refusal:
+    def parse(cls, status: int, body: str, secrets: Iterable[str]) -> Self:
         code = element(body, "Code")
         message = element(body, "Message") if code else re.sub("<[^>]*>", " ", body)
         for secret in secrets:

@@ -9,6 +9,7 @@ the restore found it, so a repair needs no further step.
 
 import re
 from collections.abc import Iterable
+from typing import Self
 
 import messages
 from core.backup_format import timelines
@@ -39,11 +40,11 @@ class Mark(Value):
         return f"{timelines.FOLDER}/{self.timeline}.{place}-{content}.damaged"
 
     @classmethod
-    def of(cls, segment: Segment, checksum: int | None) -> Mark:
+    def of(cls, segment: Segment, checksum: int | None) -> Self:
         return cls(segment.timeline, segment.first, segment.last, segment.until_ms, checksum)
 
     @classmethod
-    def named(cls, name: str) -> Mark | None:
+    def named(cls, name: str) -> Self | None:
         """Parse an object name; return None if it is not a mark's."""
         found = _MARK.fullmatch(name)
         if found is None:

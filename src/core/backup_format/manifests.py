@@ -4,7 +4,7 @@
 """The manifest that is stored next to each backup."""
 
 import json
-from typing import Any
+from typing import Any, Self
 
 from msgspec.structs import asdict, fields
 
@@ -50,7 +50,7 @@ class Manifest(Origin):
         return json.dumps({k.replace("_", "-"): v for k, v in asdict(self).items()}, indent=2)
 
     @classmethod
-    def decode(cls, text: str) -> Manifest:
+    def decode(cls, text: str) -> Self:
         """Parse leniently, since the file may come from a later release or another tool."""
         try:
             found = dict(json.loads(text))

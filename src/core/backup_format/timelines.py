@@ -12,6 +12,7 @@ import json
 import re
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from datetime import UTC, datetime
+from typing import Self
 
 from msgspec import convert, to_builtins
 
@@ -61,7 +62,7 @@ class Segment(Value):
         return f"{hour_folder(self.timeline, self.until_ms)}/{name}"
 
     @classmethod
-    def named(cls, timeline: str, name: str) -> Segment | None:
+    def named(cls, timeline: str, name: str) -> Self | None:
         """Parse an object name; return None if it is not a segment's."""
         found = _SEGMENT.fullmatch(name)
         if found is None or int(found[1]) >= int(found[2]):
@@ -184,7 +185,7 @@ class Timeline(Value):
         return json.dumps({"format": _FORMAT, **fields})
 
     @classmethod
-    def decode(cls, text: str) -> Timeline | None:
+    def decode(cls, text: str) -> Self | None:
         """Parse the metadata; return None if it is corrupt or has a newer format."""
         try:
             found = json.loads(text)

@@ -9,6 +9,7 @@ import ipaddress
 import json
 import re
 from collections.abc import Mapping
+from typing import Self
 
 from msgspec.structs import asdict
 
@@ -156,7 +157,7 @@ class TlsRecord(Value):
         return json.dumps(fields, sort_keys=True)
 
     @classmethod
-    def decode(cls, text: str) -> TlsRecord:
+    def decode(cls, text: str) -> Self:
         fields = json.loads(text)
         for name in ("authorities", "trusts"):
             fields[name] = tuple(fields[name])
@@ -190,7 +191,7 @@ class ClientPolicy(Value):
         return json.dumps({"authorities": self.authorities}) if self.is_on else ""
 
     @classmethod
-    def decode(cls, text: str) -> ClientPolicy:
+    def decode(cls, text: str) -> Self:
         return cls(True, json.loads(text)["authorities"]) if text else cls()
 
 

@@ -4,7 +4,7 @@
 """State and data formats of the metrics, logging and dashboard relations."""
 
 from collections.abc import Iterable, Mapping
-from typing import TypedDict
+from typing import Self, TypedDict
 
 from core.steps import RelationView
 from core.values.backups import JobState, Report, Work, time_of
@@ -53,13 +53,13 @@ class BackupRecord(Record):
     failed_s: int = 0
 
     @classmethod
-    def of(cls, report: Report) -> BackupRecord:
+    def of(cls, report: Report) -> Self:
         has_failed = report.state is JobState.FAILED and report.work is not Work.RESTORE
         failed_s = int(report.began_s) if has_failed else 0
         return cls(time_of(report.stored) or 0, report.stored_bytes, failed_s)
 
     @classmethod
-    def latest(cls, records: Iterable[BackupRecord]) -> BackupRecord:
+    def latest(cls, records: Iterable[Self]) -> Self:
         found = [cls(), *records]
         good = max(found, key=lambda each: each.made_s)
         return replace(good, failed_s=max(each.failed_s for each in found))

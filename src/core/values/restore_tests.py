@@ -5,6 +5,7 @@
 
 import enum
 import json
+from typing import Self
 
 from msgspec import convert
 from msgspec.structs import asdict
@@ -57,7 +58,7 @@ class RestoreTest(Value):
         return json.dumps(asdict(self))
 
     @classmethod
-    def decode(cls, text: str) -> RestoreTest | None:
+    def decode(cls, text: str) -> Self | None:
         """Parse a result from JSON, ignoring unknown keys; return None if it is invalid."""
         try:
             found = convert(json.loads(text), cls)
