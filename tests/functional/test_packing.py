@@ -271,10 +271,11 @@ print(store.names(), len(store.read("a")) - PART_BYTES)
 def test_packed_lightkube_reads_a_pod(packed: Packed):
     code = """
 import httpx2, lightkube, loop.kubernetes
+from lightkube.config.models import Cluster, User
 from lightkube.resources.core_v1 import Pod
 pod = {"metadata": {"name": "redis-0", "creationTimestamp": "2027-01-01T00:00:00Z"}}
 transport = httpx2.MockTransport(lambda request: httpx2.Response(200, json=pod))
-config = lightkube.KubeConfig.from_server("https://127.0.0.1")
+config = lightkube.KubeConfig.from_one(cluster=Cluster("https://127.0.0.1"), user=User(token="a"))
 client = lightkube.Client(config, namespace="model", transport=transport)
 print(client.get(Pod, "redis-0").metadata.creationTimestamp.year)
 httpx2.Client().close()
