@@ -53,7 +53,10 @@ def _are_all_units_new(state: ClusterState) -> bool:
     """Whether none of the recorded units is left, as when Juju 4.1 has scaled to zero and back.
 
     Sentinels find each other only through a Redis, so they must not start with that primary.
+    Before 4.1 the numbers return, so a missing unit may only be late, and have the newest data.
     """
+    if not state.removes_lowest_units:
+        return False
     present = {*state.planned, *state.leaving}
     recorded = {state.recorded_primary, *state.recorded_units}
     return state.units_known and bool(state.recorded_units) and present.isdisjoint(recorded)

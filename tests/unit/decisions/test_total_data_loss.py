@@ -66,6 +66,7 @@ RENUMBERED = replace(
     LOST,
     host=H4,
     planned=(H3, H4),
+    removes_lowest_units=True,
     sentinels={},
     pod=PodView(redis=NEW_CONTAINER, sentinel=NEW_CONTAINER),
     volume=VolumeView(is_empty=True),
@@ -84,8 +85,13 @@ def test_sentinels_wait_for_new_primary_if_all_units_have_new_numbers():
 
 @pytest.mark.parametrize(
     "changes",
-    [{"leaving": frozenset({H1})}, {"planned": (H2, H3, H4)}, {"units_known": False}],
-    ids=["one is leaving", "one remains", "units unknown"],
+    [
+        {"leaving": frozenset({H1})},
+        {"planned": (H2, H3, H4)},
+        {"units_known": False},
+        {"removes_lowest_units": False},
+    ],
+    ids=["one is leaving", "one remains", "units unknown", "their numbers return"],
 )
 def test_recorded_primary_stays_while_a_recorded_unit_may_exist(changes: dict[str, object]):
     assert SetAppData(c.PRIMARY_KEY, H4) not in next_steps(replace(RENUMBERED, **changes))
