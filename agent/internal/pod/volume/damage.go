@@ -34,7 +34,6 @@ var (
 	loadError = regexp.MustCompile(`(?i)bad file format|unexpected (end of file|eof)|short read|error in rdb reading` +
 		`|reading the append only file|fatal aof manifest|unable to obtain the aof|append log file .* exist` +
 		`|unknown aof file type|wrong (rdb|signature)|rdb file reading failure|more than \d+ databases`)
-	unknownCommand  = regexp.MustCompile(`^Unknown command |^Error reading the append only file .*, error: `)
 	analysed        = regexp.MustCompile(`(?m)^AOF analyzed: .*`)
 	tooFewDatabases = regexp.MustCompile(`(?i)more than (\d+) databases`)
 )
@@ -60,12 +59,8 @@ func (v *Volume) RecordDamage(lines []string, listCommands func(modules string) 
 	// Locate the damage only in the last incremental AOF file, because no other file can be repaired by truncation.
 	if path == aofPart(incrementalPart) {
 		bytes = v.damagedBytes(path, total)
-		if unknownCommand.MatchString(reason) {
-			var fromCommand int64
-			known, err := listCommands(modules)
-			if err == nil {
-				fromCommand, err = bytesFromUnknownCommand(path, known)
-			}
+		if found := unknownCommand.FindStringSubmatch(reason); found != nil {
+			fromCommand, err := bytesFromUnknown(path, found[1], func() ([]string, error) { return listCommands(modules) })
 			errlog.Warn(err, "guarded start: the unknown command cannot be located")
 			bytes = max(bytes, fromCommand)
 		}

@@ -27,8 +27,18 @@ func TestUnknownCommandIsLocatedByTheServersList(t *testing.T) {
 		} else if isUnknown {
 			wanted = len(tail)
 		}
-		if bytes, err := bytesFromUnknownCommand(path, known); bytes != int64(wanted) || err != nil {
+		if bytes, err := bytesFromCommand(path, notAmong(known)); bytes != int64(wanted) || err != nil {
 			t.Errorf("%.30q: got %d, %v; wanted %d", tail, bytes, err, wanted)
 		}
+	}
+}
+
+func TestCommandThatTheLogNamesIsLocatedBehindUnlistedOnes(t *testing.T) {
+	path, tail := filepath.Join(t.TempDir(), "aof"), resp.Encode("S\xffT", "a", "b")
+	if err := os.WriteFile(path, []byte(resp.Encode("BITCONVERT", "a")+resp.Encode("SET", "a", "b")+tail), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if bytes, err := bytesFromUnknown(path, "S\uFFFDT", nil); bytes != int64(len(tail)) || err != nil {
+		t.Errorf("got %d, %v; wanted %d", bytes, err, len(tail))
 	}
 }
