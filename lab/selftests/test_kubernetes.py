@@ -132,7 +132,7 @@ def test_api_certificate_is_signed_by_cluster_ca(kube: Model):
         account=ACCOUNT, method="GET", path="/pods", body="", kind=MERGE, headers={}
     )
     assert python(kube, "probe/0", code)[0] == 200  # type: ignore[index]
-    without_ca = code.replace('load_verify_locations(account + "/ca.crt")', "load_default_certs()")
+    without_ca = code.replace('cafile=account + "/ca.crt"', "")
     failed = kube.run("probe/0", "python", {"code": without_ca})
     assert failed.status == "failed" and "CERTIFICATE_VERIFY_FAILED" in failed.results["stderr"]
     for container in ("charm", "one", "two"):

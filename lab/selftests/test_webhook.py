@@ -33,8 +33,7 @@ class Kubernetes:
         self.objects.make("services", "m", "app", {}, spec=SPEC)
         ca = make_ca("127.0.0.1", ())
         (folder / "api.pem").write_text(ca.api)
-        self._context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        self._context.load_verify_locations(cadata=ca.certificate)
+        self._context = ssl.create_default_context(cadata=ca.certificate)
         self.api = Api(
             self.objects,
             "127.0.0.1",

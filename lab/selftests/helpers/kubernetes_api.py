@@ -13,13 +13,11 @@ import http.client, json, os, ssl
 account = "{account}"
 token = open(account + "/token").read()
 home = "/api/v1/namespaces/" + open(account + "/namespace").read()
-context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-context.load_verify_locations(account + "/ca.crt")
 connection = http.client.HTTPSConnection(
     os.environ["KUBERNETES_SERVICE_HOST"],
     int(os.environ["KUBERNETES_SERVICE_PORT"]),
     timeout=3,
-    context=context,
+    context=ssl.create_default_context(cafile=account + "/ca.crt"),
 )
 headers = {{"Authorization": "Bearer " + token, "Content-Type": {kind!r}}}
 headers.update({headers!r})
