@@ -31,4 +31,6 @@ def run(model: Model, args: argparse.Namespace) -> None:
     if not charm:
         raise LabError("refreshing a local charm requires either --path or --switch")
     config, resources = config_flags(args.config), pairs(args.resource)
-    model.refresh(args.app, charm, args.base, config, resources, args.force_base)
+    model.refresh(
+        args.app, charm, args.base, config=config, resources=resources, force_base=args.force_base
+    )
