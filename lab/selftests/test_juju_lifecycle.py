@@ -482,7 +482,7 @@ def test_cli_accepts_documented_commands(shared: Model, capsys: pytest.CaptureFi
         "probe"
     ]
     assert 'application "nope" not found' in out("status", "nope", "--watch", "2s", rc=1)
-    assert "needs the path" in out("refresh", "probe", rc=1)
+    assert "requires either --path or --switch" in out("refresh", "probe", rc=1)
 
     assert out("scale-application", "probe", "4") == "probe scaled to 4 units\n"
     shared.wait_idle(IDLE_S)
