@@ -23,6 +23,8 @@ HASHED = ("agent", "dispatch", "requirements.txt", "src", "templates")
 """The source that distinguishes two builds of one version."""
 UNUSED = (
     "**/__pycache__",
+    # The installer's list of files, which depends on the folder of the build.
+    "*.dist-info/RECORD",
     # In an archive, the folder with the types of an extension module would hide that module.
     "**/*.pyi",
     # The charm uses no time zone, and each hook would read 600 more names from the archive.
