@@ -399,6 +399,9 @@ def test_replica_slows_its_primary_to_write_its_first_aof(
 
 def start_with_slow_forks(make_cluster: ClusterFactory, limit: Limiter):
     node, _ = start(make_cluster, limit, persists=True)
+    # A script can outlast down-after, and only its agent makes Sentinel wait for a busy primary.
+    node.kill("sentinel")
+    node.start_sentinel(c.AGENT, "run-sentinel")
     client = node.client()
     client.config_set("auto-aof-rewrite-percentage", 0)
     fill(client, "record:", RECORDS, 2000)
