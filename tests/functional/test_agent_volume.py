@@ -857,9 +857,9 @@ def test_primary_of_two_units_hands_over_to_its_replica_that_has_room(form):
 def test_replicas_sync_data_whose_file_fits_although_its_memory_does_not(form):
     cluster = form()
     client = cluster.primary_node.client()
-    # The allocator rounds each value up by a quarter.
+    # The allocator rounds each value up by a quarter. jemalloc 5.3.1 does so only for small ones.
     for number in range(VOLUME_BYTES * 3 // 4 // MIB):
-        client.set(str(number), os.urandom(MIB))
+        client.mset({f"{number}:{part}": os.urandom(MIB // 128) for part in range(128)})
         assert client.wait(2, 10_000) == 2
     assert client.info()["used_memory_dataset"] > VOLUME_BYTES - 2 * FULL_BELOW
     for node in cluster.replica_nodes:
