@@ -420,7 +420,7 @@ def test_aof_stays_complete_through_rewrite(node: Node):
     [
         ("*.base.rdb", lambda content: content[:40]),
         ("*.base.rdb", lambda content: content[:-3] + b"???"),
-        ("*.incr.aof", lambda content: content + bytes(512)),
+        ("*.incr.aof", lambda content: content + bytes(511) + b"?"),
     ],
     ids=["short base", "checksum of the base", "end"],
 )

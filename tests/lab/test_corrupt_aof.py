@@ -14,8 +14,7 @@ from tests.lab.helpers.lab_cluster import Cluster
 from tests.lab.helpers.manual import how_to_text
 
 REPLICA_LIMIT_S = 15.0
-APPEND_ZEROS = f"{FIND_AOF}; head -c 512 /dev/zero >>$part; {KILL}"
-"""Simulates a crash after the file system has stored the file's size but not its data."""
+APPEND_GARBAGE = f"{FIND_AOF}; printf %512s x >>$part; {KILL}"
 ZERO_MIDDLE = f"""{FIND_AOF}; size=$(wc -c <$part); half=$((size / 2))
 {{ head -c $half $part; head -c 64 /dev/zero; tail -c +$((half + 65)) $part; }} >../changed
 cat ../changed >$part; rm ../changed; {KILL}"""
@@ -53,7 +52,7 @@ def not_in_sync(cluster: Cluster, unit: str) -> list[str]:
 @pytest.mark.parametrize(
     "script",
     [
-        pytest.param(APPEND_ZEROS, id="zeros"),
+        pytest.param(APPEND_GARBAGE, id="end"),
         pytest.param(ZERO_MIDDLE, id="hole"),
         pytest.param(CORRUPT_COMMAND, id="letter"),
         pytest.param(TRUNCATE_BASE, id="base"),
@@ -102,7 +101,7 @@ def test_repair_data_truncates_corrupt_aof_and_keeps_tail_for_replay(cluster: Cl
     early = cluster.model.run(unit, "repair-data", {"bytes": 512})
     assert (early.status, "Nothing to repair" in early.message) == ("failed", True)
     assert cluster.ask(unit, "redis", "SET key value") == ["OK"]
-    damage(cluster, unit, APPEND_ZEROS)
+    damage(cluster, unit, APPEND_GARBAGE)
     assert wait_for_corrupt_bytes(cluster, unit) == 512
     wrong = cluster.model.run(unit, "repair-data", {"bytes": 1})
     assert (wrong.status, "bytes=512" in wrong.message) == ("failed", True)

@@ -12,10 +12,9 @@ AWAY_S = 3.0
 STATUS_LIMIT_S = 150.0
 """Timeout for the data loss status, which follows a one-minute wait for the primary."""
 SYNC_LIMIT_S = 90.0
-APPEND_ZEROS = """cd /var/lib/redis/appendonlydir
-head -c 512 /dev/zero >>$(ls *.incr.aof | tail -n 1)
+APPEND_GARBAGE = """cd /var/lib/redis/appendonlydir
+printf %512s x >>$(ls *.incr.aof | tail -n 1)
 /charm/bin/pebble signal KILL redis"""
-"""Simulates a crash after the file system has persisted the AOF's length but not its content."""
 LOST = "No unit has any data"
 
 
@@ -25,11 +24,11 @@ def corrupt_aof(injector: Injector) -> None:
     replica = next(unit for unit in injector.cluster.alive() if unit != primary)
     for unit in (replica, primary):
         injector.log(
-            f"512 zero bytes at the end of the append-only file of {unit}; Redis is killed"
+            f"512 stray bytes at the end of the append-only file of {unit}; Redis is killed"
         )
-        # Freeze Redis first, or it could overwrite the zeros before it is killed.
+        # Freeze Redis first, or it could overwrite these bytes before it is killed.
         injector.model.freeze(unit, "redis", wire.SERVER)
-        injector.run_shell(unit, APPEND_ZEROS)
+        injector.run_shell(unit, APPEND_GARBAGE)
         _wait_for_resync(injector, unit)
         injector.log(f"{unit} has resynced")
 

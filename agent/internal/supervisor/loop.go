@@ -36,6 +36,7 @@ type loop struct {
 	revision      int         // of the limits, as last logged
 
 	volume         volume.Volume
+	failedLoads    int            // exits in a row while Redis was loading the volume
 	reserve        volume.Reserve // used only within the query of the space
 	storedEpoch    config.StandbyEpoch
 	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write

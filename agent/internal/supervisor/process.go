@@ -17,6 +17,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/pod/image"
+	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/util/poll"
 )
 
@@ -37,6 +38,11 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 	child.last.read = readLog
 	isSentinel := slices.Contains(options, "--sentinel")
 	child.last.filter.HasScripts = isSentinel
+	if !isSentinel && quietLogLevel() != "" {
+		// Only notices show how far a start has come.
+		options = append(options, "--loglevel", "notice")
+		child.last.onStarted = func() { restoreLogLevel(cluster) }
+	}
 	child.command = exec.Command(cluster.Server, append([]string{conf}, options...)...)
 	child.command.Stdout = &child.last
 	child.command.Stderr = &child.last
@@ -126,7 +132,9 @@ type lastLines struct {
 	sink io.Writer           // if set, output goes only to this writer
 
 	filter     rdb.LogFilter
-	hasStarted bool // the server has logged the end of its startup
+	hasStarted bool   // the server has logged the end of its startup
+	onStarted  func() // optional; runs in the background at that point
+	load       volume.Load
 }
 
 func (l *lastLines) divert(sink io.Writer) {
@@ -144,13 +152,23 @@ func (l *lastLines) Write(text []byte) (int, error) {
 		return l.sink.Write(text)
 	}
 	l.text = append(l.text, text...)
+	wasStarting := !l.hasStarted
 	l.hasStarted = l.hasStarted || bytes.Contains(l.text, []byte("Ready to accept connections"))
+	if wasStarting && l.hasStarted && l.onStarted != nil {
+		go l.onStarted()
+	}
 	if len(l.text) > 2*keptBytes {
 		l.text = append([]byte{}, l.text[len(l.text)-keptBytes:]...)
 	}
 	if l.read != nil {
 		l.read(string(text))
 	}
-	_, err := os.Stdout.WriteString(l.filter.Pass(text))
+	passed := l.filter.Pass(text)
+	if wasStarting {
+		for line := range strings.Lines(passed) {
+			l.load.ReadLog(rdb.LogText(line))
+		}
+	}
+	_, err := os.Stdout.WriteString(passed)
 	return len(text), err
 }

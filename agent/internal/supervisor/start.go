@@ -35,11 +35,12 @@ func (l *loop) examineVolume(crashed *process) (err error) {
 	if err := volume.ExposeLostManifest(); err != nil {
 		return fmt.Errorf("the append-only file has no manifest: %w", err)
 	}
+	errlog.Warn(volume.CutZeroTail(), "guarded start: zeros at the end of the append-only file cannot be cut off")
 	l.storedEpoch, err = volume.StandbyEpoch()
 	errlog.Warn(err, "term: it cannot be read from the volume")
 	l.volume = volume.Volume{Server: rdb.Server(l.cluster.Server)}
 	l.volume.DetectIncompatible()
-	if crashed != nil && crashed.wasReadingVolume() && !l.volume.IsIncompatible() && l.volume.RecordDamage(crashed.lines(), listCommands) {
+	if l.detectDamage(crashed) {
 		notify.Charm(notify.Now)
 	}
 	return nil

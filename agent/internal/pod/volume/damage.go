@@ -55,23 +55,29 @@ func (v *Volume) RecordDamage(lines []string, listCommands func(modules string) 
 	}
 	modules, err := config.RedisModules()
 	errlog.Warn(err, "guarded start: the modules are not known")
-	total, bytes := cmp.Or(AOFSize(), files.Size(path)), int64(0)
+	var bytes int64
 	// Locate the damage only in the last incremental AOF file, because no other file can be repaired by truncation.
 	if path == aofPart(incrementalPart) {
-		bytes = v.damagedBytes(path, total)
+		bytes = v.damagedBytes(path, AOFSize())
 		if found := unknownCommand.FindStringSubmatch(reason); found != nil {
 			fromCommand, err := bytesFromUnknown(path, found[1], func() ([]string, error) { return listCommands(modules) })
 			errlog.Warn(err, "guarded start: the unknown command cannot be located")
 			bytes = max(bytes, fromCommand)
 		}
 	}
+	v.record(path, bytes, reason, modules)
+	return true
+}
+
+// record stores and reports damage in the last bytes of the file at path. If bytes is 0, nothing can be salvaged.
+func (v *Volume) record(path string, bytes int64, reason, modules string) {
+	total := cmp.Or(AOFSize(), files.Size(path))
 	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
 	v.damage = &damage{bytes, total, reason, modules}
 	status.OfRedis.Update(func(s *status.Redis) {
 		s.Damage = status.Damage{Bytes: bytes, Total: total, File: file, Reason: reason}
 	})
 	slog.Error("guarded start: a file is damaged", "file", file, "bytes", bytes, "total", total, "reason", reason)
-	return true
 }
 
 // rejectedFile returns the AOF file named in Redis's output, or else the file that Redis loads last.

@@ -3,6 +3,7 @@ package volume
 import (
 	"bufio"
 	"io"
+	"math"
 	"os"
 	"regexp"
 	"strings"
@@ -91,6 +92,8 @@ func readFirstWords(input *bufio.Reader) (words []string, err error) {
 			break
 		} else if length, err = resp.ParseHeader(line, '$'); err != nil {
 			break
+		} else if length > math.MaxInt32 {
+			return nil, resp.ErrProtocol // a corrupt length, which must not pass for an incomplete command
 		}
 		if i < 2 {
 			start, _ := input.Peek(min(length, maxNameBytes)) // Discard fails too.

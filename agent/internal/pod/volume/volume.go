@@ -141,14 +141,25 @@ func aofPart(kind partKind) string {
 	if !strings.HasSuffix(entry, ".manifest") {
 		return entry
 	}
+	if parts := aofParts(kind); len(parts) > 0 {
+		return parts[len(parts)-1]
+	}
+	return ""
+}
+
+// aofParts returns the files of the given type in the order of the AOF manifest, or none if there is no manifest.
+func aofParts(kind partKind) (parts []string) {
+	entry := aofEntryFile()
+	if !strings.HasSuffix(entry, ".manifest") {
+		return nil
+	}
 	text, _ := os.ReadFile(entry) // Redis itself reports an unreadable manifest.
-	part := ""
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) >= 6 && words[0] == "file" && partKind(words[5]) == kind {
-			part = filepath.Join(aofDir, words[1])
+			parts = append(parts, filepath.Join(aofDir, words[1]))
 		}
 	}
-	return part
+	return parts
 }
 
 // RemoveOutdatedFiles removes the AOF and RDB files. Call it only after MarkOutdated.

@@ -1,0 +1,102 @@
+package volume
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+// CutZeroTail removes the zeros at the end of the AOF. A power cut leaves them if the size of a file has reached the disk before
+// its data. Redis must not be running.
+func CutZeroTail() error { return cutZeroTail(aofParts(incrementalPart)) }
+
+// cutZeroTail takes the incremental files in their order. A rewrite begins a new file before the previous one is synced, so the
+// zeros can begin in any file that only empty ones follow.
+func cutZeroTail(paths []string) error {
+	for _, path := range slices.Backward(paths) {
+		if err := cutZeros(path); err != nil || files.Size(path) > 0 {
+			return err
+		}
+	}
+	return nil
+}
+
+// cutZeros truncates a file that has only commands and then zeros. Any other file stays as it is, such as an RDB file, whose
+// checksum may end in zeros.
+//
+// The command or transaction that the zeros interrupt is removed with them. Redis would remove an incomplete command, but refuse
+// to start if an empty file follows. Unlike Valkey, it would also leave the MULTI before that command, and so take all later
+// writes for part of an incomplete transaction.
+func cutZeros(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer files.CloseQuietly(file)
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	zerosAt, err := startOfZeros(file, info.Size())
+	if err != nil || zerosAt == info.Size() {
+		return err
+	}
+	end, isIntact := endOfCommands(file, zerosAt)
+	if !isIntact {
+		return nil
+	}
+	if err := os.Truncate(path, end); err != nil {
+		return err
+	}
+	slog.Warn("guarded start: the zeros at the end of a file are cut off",
+		"file", filepath.Base(path), "zeros", info.Size()-zerosAt, "before", info.Size(), "after", end)
+	// LastWrite goes by the time of the file.
+	return errlog.Join(os.Chtimes(path, time.Time{}, info.ModTime()), file.Sync())
+}
+
+// startOfZeros returns the offset after the last byte that is not zero.
+func startOfZeros(file io.ReaderAt, size int64) (int64, error) {
+	buffer := make([]byte, 64<<10)
+	for end := size; end > 0; {
+		block := buffer[:min(end, int64(len(buffer)))]
+		end -= int64(len(block))
+		if _, err := file.ReadAt(block, end); err != nil {
+			return 0, err
+		}
+		if bytes.Count(block, []byte{0}) < len(block) {
+			return end + int64(len(bytes.TrimRight(block, "\x00"))), nil
+		}
+	}
+	return 0, nil
+}
+
+// endOfCommands returns the offset after the last complete command or transaction in the first size bytes of an AOF file. The file
+// is intact if no more than the start of another follows.
+func endOfCommands(file io.ReaderAt, size int64) (end int64, isIntact bool) {
+	rest := &io.LimitedReader{R: io.NewSectionReader(file, 0, size), N: size}
+	input := bufio.NewReader(rest)
+	for isInTransaction := false; ; {
+		if first, err := input.Peek(1); err != nil || first[0] != '*' && first[0] != '#' {
+			return end, errors.Is(err, io.EOF)
+		}
+		words, err := readFirstWords(input)
+		if err != nil {
+			return end, errors.Is(err, io.EOF)
+		}
+		if len(words) > 0 && (words[0] == "multi" || words[0] == "exec") {
+			isInTransaction = words[0] == "multi"
+		}
+		if !isInTransaction {
+			end = size - rest.N - int64(input.Buffered())
+		}
+	}
+}
