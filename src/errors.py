@@ -37,8 +37,15 @@ class UnreachableError(RedisClientError):
     @property
     def is_timeout(self) -> bool:
         """Whether a socket timed out. redis-py raises its own errors while it handles that."""
+        return self._is_caused_by(TimeoutError)
+
+    @property
+    def is_connection_refused(self) -> bool:
+        return self._is_caused_by(ConnectionRefusedError)
+
+    def _is_caused_by(self, kind: type[OSError]) -> bool:
         cause = self.__cause__
-        while cause is not None and not isinstance(cause, TimeoutError):
+        while cause is not None and not isinstance(cause, kind):
             cause = cause.__context__
         return cause is not None
 

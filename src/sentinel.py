@@ -19,7 +19,7 @@ import redis
 import constants as c
 from core.values.access import Access
 from core.values.nodes import KnownReplica, SentinelView
-from errors import UnreachableError
+from errors import RedisClientError, RefusedError, UnreachableError
 from redis_client import ask, connect, flat, pipelined
 
 _UNKNOWN = "No such master with that name"
@@ -36,6 +36,13 @@ def check_primary(client: redis.Redis, *commands: tuple[Any, ...]) -> tuple[bool
         if isinstance(reply, Exception):
             raise reply
     return role[0] == "master", replies
+
+
+def may_be_failing_over(error: RedisClientError) -> bool:
+    """Whether a failed SENTINEL FAILOVER counts as accepted, as in ``node.RequestFailover``."""
+    if isinstance(error, RefusedError):
+        return error.reply.startswith("INPROG")
+    return isinstance(error, UnreachableError) and not error.is_connection_refused
 
 
 class Sentinel:

@@ -31,11 +31,11 @@ from decisions.security import password_rotation as rotation
 from decisions.security import tls_rollout
 from decisions.security.plain_port import ClosePlainPort
 from decisions.settings import server_setup
-from errors import WorkloadError
+from errors import RedisClientError, WorkloadError
 from loop import backup_steps, setup_check
 from loop.collect_standby import parse_source
 from relations import valkey_client
-from sentinel import Sentinel
+from sentinel import Sentinel, may_be_failing_over
 from workload import node_users, pod_files, redis_node
 from workload.parallel import query_all
 from workload.redis_node import RedisNode
@@ -134,7 +134,12 @@ def _allow_promotion(
 
 def _sentinel_failover(step: s.SentinelFailover, hook: Hook, state: ClusterState) -> None:
     host = hook.any_agent(state).prepare_failover(promotion_request(state, step.hosts))
-    Sentinel(host, state.access).failover()
+    try:
+        Sentinel(host, state.access).failover()
+    except RedisClientError as e:
+        if not may_be_failing_over(e):
+            raise
+        logger.info("A Sentinel was asked to fail over, and may be doing so: %s", e)
 
 
 def _create_credentials(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:

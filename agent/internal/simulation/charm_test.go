@@ -213,7 +213,7 @@ func (w *world) promote(primary *unit, permitted []string, allows bool) {
 		if err == nil && forces {
 			if sentinel, err = promotion.Prepare(ctx, t.cluster, r); err == nil {
 				t.note("the charm forces a failover")
-				err = node.SentinelAt(t.cluster, sentinel).FailOver(ctx)
+				_, err = node.RequestFailover(ctx, t.cluster, sentinel)
 			}
 		}
 		errlog.Warn(err, "a step of the charm has failed")

@@ -136,18 +136,12 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 	return errNoRequest
 }
 
-// requestFailover asks one Sentinel after the other until one accepts. It stops at a lost reply, because that Sentinel may be
-// failing over, and two concurrent failovers can promote two replicas.
 func (p *Applier) requestFailover(ctx context.Context, c *config.Cluster, a control.Action) {
-	for _, host := range a.Hosts {
-		err := node.SentinelAt(c, host).FailOver(ctx)
-		p.failures.Record(err, a.Message+"; a Sentinel does not fail over", "sentinel", host)
-		if err == nil {
-			slog.Info(a.Message+"; a Sentinel was asked to fail over", "sentinel", host, "answer", "OK")
-		}
-		if isRefused := node.IsConnRefused(err) || node.IsErrorReply(err) && !node.HasErrorCode(err, "INPROG"); !isRefused {
-			return
-		}
+	asked, err := node.RequestFailover(ctx, c, a.Hosts...)
+	p.failures.Record(err, a.Message+"; no Sentinel fails over")
+	if err != nil {
+		p.IsRefused.Store(true)
+		return
 	}
-	p.IsRefused.Store(true)
+	slog.Info(a.Message+"; a Sentinel was asked to fail over", "sentinel", asked.Sentinel, "answer", asked.Answer())
 }

@@ -233,22 +233,21 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if err := h.redis.CheckSuspendedAt(brief, h.finalOffset); err != nil {
 		return h.abort(ctx, fmt.Errorf("%s may accept writes: %w", config.ShortName(h.source), err))
 	}
-	if err = sentinel.FailOver(brief); node.HasErrorCode(err, "NOGOODSLAVE") {
+	asked, err := node.RequestFailover(brief, c, executor)
+	if err != nil {
+		if node.IsConnRefused(err) {
+			h.noReplies++ // The next attempt needs another Sentinel, not another target.
+		}
 		return h.abort(ctx, err)
 	}
-	// Sentinel may fail over even if it did not reply.
-	reply := "OK"
-	if err != nil {
-		reply = errlog.RootCause(err).Error()
-	}
-	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", reply)
+	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", asked.Answer())
 	held.watchSentinels(ctx)
 	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
 	if !isSettled {
 		// Undo nothing: the target may be promoted and accept writes that the other replicas lack, so they must keep priority 0.
 		// The old primary's own agent will end the write pause.
 		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
-			ErrOutcomeUnknown, sentinel, config.ShortName(target), reply, config.SentinelWait)
+			ErrOutcomeUnknown, sentinel, config.ShortName(target), asked.Answer(), config.SentinelWait)
 	}
 	if chosen == h.source && c.FailoverQuorum != "" && held.target.IsPrimary(ctx) {
 		// Its election goes on, so both stay fenced until their agents know the result.

@@ -54,15 +54,16 @@ func Force(ctx context.Context, c *config.Cluster, r Request, isConfirmed bool) 
 		info, err := redis.Info(ctx, node.Replication)
 		return err == nil && info.IsMaster()
 	}
+	var asked node.Failover
 	err = poll.Retry(forceStepLimit, poll.Short, func() error {
 		if isPrimary() {
 			return nil // With a majority, Sentinel may have been faster.
 		}
 		sentinel, err := Prepare(ctx, c, r)
-		if err != nil {
-			return err
+		if err == nil {
+			asked, err = node.RequestFailover(ctx, c, sentinel)
 		}
-		return node.SentinelAt(c, sentinel).FailOver(ctx)
+		return err
 	})
 	if err != nil {
 		forced.Obstacle = err.Error()
@@ -71,6 +72,9 @@ func Force(ctx context.Context, c *config.Cluster, r Request, isConfirmed bool) 
 	forced.IsPromoted = poll.Until(forceStepLimit, poll.Short, func() bool {
 		return isPrimary() && (!hasElection || quorum.AcceptsReplicas(ctx, c, best.Host))
 	})
+	if !forced.IsPromoted && asked.Doubt != nil {
+		forced.Obstacle = asked.Doubt.Error()
+	}
 	return forced, nil
 }
 

@@ -96,11 +96,13 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string) error 
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
 	// Wait until a Sentinel has refreshed the successor's INFO. One with a new volume may not know a departing successor at all.
-	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
+	var asked node.Failover
+	err = poll.Retry(config.SentinelWait, poll.Short, func() (err error) {
 		peers := topology.Survey{Sentinels: node.QuerySentinels(ctx, c, c.PeersAndLeaving())}
 		for _, host := range control.Executors(c.Host, c.PeersAndLeaving(), peers.Sentinels) {
 			if each := peers.SentinelAt(host); each.IsSteady(c.Host) && topology.PromotesOnly(c, each, successor) {
-				return node.SentinelAt(c, host).FailOver(ctx)
+				asked, err = node.RequestFailover(ctx, c, host)
+				return err
 			}
 		}
 		return fmt.Errorf("no Sentinel reports %s as the only eligible replica", config.ShortName(successor))
@@ -108,7 +110,8 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string) error 
 	if err != nil {
 		return err
 	}
-	slog.Info("quorum: a Sentinel was asked to promote another unit in place of this one", "successor", successor)
+	slog.Info("quorum: a Sentinel was asked to promote another unit in place of this one", "successor", successor,
+		"sentinel", asked.Sentinel, "answer", asked.Answer())
 	if !poll.Until(control.FailoverRetry, poll.Short, func() bool { return own.IsReplica(ctx) }) {
 		return errors.New("Sentinel has not promoted the successor")
 	}

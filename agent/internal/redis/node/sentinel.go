@@ -112,9 +112,6 @@ func (s Sentinel) SetDownAfter(ctx context.Context, ms int) error {
 	return s.expectOK(ctx, append(s.command("SET"), "down-after-milliseconds", ms))
 }
 
-// FailOver sends SENTINEL FAILOVER. After a timeout or connection error, the failover may still happen.
-func (s Sentinel) FailOver(ctx context.Context) error { return s.expectOK(ctx, s.command("FAILOVER")) }
-
 // SurveySentinels queries the Sentinels on hosts concurrently. It returns the replies, and the errors keyed by host.
 func SurveySentinels(ctx context.Context, c *config.Cluster, hosts []string) ([]topology.Sentinel, map[string]error) {
 	var replies []topology.Sentinel
