@@ -43,6 +43,7 @@ type history struct {
 	isAppointed  bool // the charm or an election has made it eligible
 
 	promotedAt, deposedAt     instant
+	revealedAt                instant // when a second Sentinel learned of the hidden promotion of its successor
 	replicatedAt              instant // when enough replicas last got its writes
 	eligibleSince, eligibleAt instant // the start and the end of its latest time as an eligible replica
 

@@ -202,12 +202,13 @@ func (s *sentinel) onElected(old *unit) {
 	})
 }
 
-// onSwitch is supervisor.OnSwitch [scripts].
+// onSwitch is supervisor.OnSwitch [scripts]. Sentinel learns of a switch from a hello or an INFO reply, and so between two runs of
+// its timer. Only the timer starts scripts, also in TILT mode.
 func (s *sentinel) onSwitch(old, primary *unit) {
 	if s.note("Sentinel names", primary); old != s.unit {
 		return
 	}
-	s.runScript(func(t *task) {
+	s.scripts = append(s.scripts, func(t *task) {
 		if ctx := context.Background(); node.LocalSentinel(t.cluster).Advertises(ctx, primary.host) {
 			seen, _ := node.LocalRedis(t.cluster).Observe(ctx) // Without a reply, there is no action.
 			actions := control.AfterSwitch(t.cluster, &seen, primary.host)

@@ -11,11 +11,12 @@ type rule string
 
 // These depend on the state of the primary when it acknowledges the write.
 const (
-	noReplicaYet rule = "a new primary is lost before its only replica, the old one, has attached"
-	isolated     rule = "a partition isolates the primary"
-	notYetFenced rule = "Sentinel replaces the primary before its write guard is raised"
-	outlasted    rule = "the primary's whole pod continues after a freeze beyond the limit"
-	hidden       rule = "the Sentinel of a failover has not told the others"
+	noReplicaYet  rule = "a new primary is lost before its only replica, the old one, has attached"
+	isolated      rule = "a partition isolates the primary"
+	notYetFenced  rule = "Sentinel replaces the primary before its write guard is raised"
+	outlasted     rule = "the primary's whole pod continues after a freeze beyond the limit"
+	hidden        rule = "the Sentinel of a failover has not told the others"
+	notYetDemoted rule = "the others have just learned of a hidden promotion, without persistence"
 )
 
 // These depend on the unit that becomes the primary without the write.
@@ -31,7 +32,7 @@ const (
 const (
 	untilFenced   = 1600 * ms  // from the start of a partition, if the primary's Sentinel sees it
 	untilGuarded  = 4 * second // otherwise
-	untilScripted = 1500 * ms  // from the election of a Sentinel, until its script has fenced the primary
+	untilScripted = 1500 * ms  // from an event of a Sentinel, until its script has fenced or demoted the primary
 	stallLimit    = 15 * second
 )
 
@@ -80,8 +81,20 @@ func (r *redis) riskOfWrite() rule {
 		return notYetFenced
 	case r.isCutOff() && (r.cluster.HasGuard() || r.guard > 0) && cutOffFor <= limit:
 		return isolated
+	case r.isVolatile && r.since(r.revealedAt) <= untilScripted:
+		return notYetDemoted
 	}
 	return ""
+}
+
+// noteRevelation runs before this Sentinel adopts a primary. It notes on the old one when it is the first to learn of a promotion
+// that has stayed hidden. An undisturbed failover is known sooner: after one INFO, and a hello that is sent at once.
+func (s *sentinel) noteRevelation(primary *unit) {
+	old, promoted := s.primary.redis, primary.redis
+	isLate := promoted == nil || s.since(promoted.promotedAt) > helloPeriod
+	if old != nil && s.primary != primary && s.hiddenPrimary() == primary && isLate {
+		old.revealedAt = s.now
+	}
 }
 
 // riskOfQueuedWrite is riskOfWrite for a request that has waited through a stall.

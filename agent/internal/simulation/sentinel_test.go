@@ -40,6 +40,7 @@ type sentinel struct {
 	downAfter                               time.Duration
 	upSince                                 instant // when it last started or stalled
 	ranAt, helloAt, tiltUntil, stalledUntil instant
+	scripts                                 []func(*task) // that wait for the next run of the timer
 	failover
 }
 
@@ -123,6 +124,10 @@ func (s *sentinel) run() {
 		s.upSince = s.now
 	}
 	s.ranAt = s.now
+	for _, script := range s.scripts {
+		s.runScript(script)
+	}
+	s.scripts = nil
 	for _, u := range s.units {
 		if s.knowsRedis[u.id] {
 			s.watch(u)
@@ -232,6 +237,7 @@ func (s *sentinel) sayHello() {
 func (s *sentinel) hear(from *unit, currentEpoch int, primary *unit, configEpoch int) {
 	s.knowsSentinel[from.id], s.currentEpoch = true, max(s.currentEpoch, currentEpoch)
 	if configEpoch > s.configEpoch {
+		s.noteRevelation(primary)
 		if s.configEpoch = configEpoch; s.primary != primary {
 			s.onSwitch(s.primary, primary)
 			s.monitor(primary)
