@@ -171,6 +171,7 @@ repair-data:
     Truncate this unit's append-only file where it is corrupt. Run it on the unit whose status asks
     for it. All writes from that point on are lost; the removed bytes are kept in the damaged-log
     directory on the volume. If nothing is readable, all files move there, and the unit is empty.
+    It is refused if another unit has more.
   params:
     bytes:
       type: integer

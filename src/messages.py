@@ -73,6 +73,7 @@ FOREIGN_DATA = (
     "keep=application"
 )
 DAMAGED = "{bytes} of {total} bytes are corrupt: run repair-data on {unit} ({file})"
+BETTER_COPY = "Waiting for a full sync: {file} is corrupt, and the data is on {units}"
 UNREADABLE = 'Redis cannot load {file}: run repair-data on {unit} ("{why}")'
 OTHER_VERSION = (
     "{own} cannot read this volume, written by {theirs}: attach an image with that version or "
@@ -568,6 +569,7 @@ CONFIRM_DISCARD = (
 NOT_LOADABLE = "No data is replaced, because the data on this volume does not load: {reason}"
 UNKNOWN_ORIGIN = "an unknown deployment"
 NOT_DAMAGED = "Nothing to repair on this unit"
+NOT_REPAIRED = "Nothing is repaired, since a repair would leave less data than there is on {units}"
 NOT_CONFIRMED_BYTES = "This truncates {bytes} of {total} bytes: confirm with bytes={bytes}"
 NO_STORE = "No backup storage: integrate s3-integrator, azure-storage-integrator or gcs-integrator"
 JOB_RUNS = "A backup or restore is already in progress on this unit"

@@ -15,7 +15,7 @@ spec:
         - port: 6379 # Redis
         - port: 26379 # Sentinel
         - port: 6380 # the primary loads a backup from here
-        - port: 6382 # the votes of failover-quorum
+        - port: 6382 # the units compare their data, and vote
         - port: 9121 # the status action asks the primary why it refuses writes
     - ports: # clients and standbys
         - port: 6379

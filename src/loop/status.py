@@ -442,6 +442,7 @@ UNIT_RULES = Rules(
         *COMMON,
         Rule(ops.BlockedStatus, shortages.unstored_deletes_status),
         Rule(ops.BlockedStatus, disk_space.full),
+        Rule(ops.WaitingStatus, recovery.awaits_better_copy),
         *SERVER_FAULTS,
         Rule(ops.BlockedStatus, shortages.memory_status),
         Rule(ops.BlockedStatus, recovery.aof_write_status),

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Zeros at the end of the AOF are cut off, and repeated exits during a load count as damage."""
+"""A torn end of the AOF is cut off, and repeated exits during a load count as damage."""
 
 import os
 import socket
@@ -12,7 +12,7 @@ import pytest
 import constants as c
 from tests.functional.helpers.real_cluster import Node, wait_until
 
-CUT = "the zeros at the end of a file are cut off"
+CUT = "the incomplete end of a file is cut off"
 EXITED = "Redis exited"
 TORN_TRANSACTION = b"*1\r\n$5\r\nMULTI\r\n*2\r\n$3\r\nDEL\r\n$3\r\nkey\r\n*3\r\n$3\r\nSE"
 HUGE_VALUE = b"*3\r\n$3\r\nSET\r\n$6\r\nsecret\r\n$999999999999999999\r\nsecret\r\n"
@@ -40,9 +40,10 @@ def start_with_key(node: Node) -> None:
     assert EXITED not in node.log("redis")
 
 
-def test_zeros_are_cut_and_later_writes_survive(node: Node):
+@pytest.mark.parametrize("zeros", [0, 512])
+def test_torn_transaction_is_cut_and_later_writes_survive(node: Node, zeros: int):
     path = write_and_kill(node)
-    append(path, TORN_TRANSACTION + bytes(512))
+    append(path, TORN_TRANSACTION + bytes(zeros))
     start_with_key(node)
     wait_until(lambda: node.client().set("later", 1), "Redis accepts writes")
     node.kill("redis")

@@ -61,6 +61,9 @@ const (
 	StandbyEpochFile = DataDir + "term"
 	// QuorumRecord stores this unit's election state for the failover-quorum option; see quorum.Record.
 	QuorumRecord = DataDir + "quorum.json"
+	// PositionFile says how far the AOF goes; see position.Position. It is moved and deleted with the AOF. An agent that does not
+	// keep it current deletes it, as it does every temp-* file.
+	PositionFile = DataDir + "appendonlydir/temp-position.json"
 	// SourceReport holds the status of replication from the source, for the charm and the exporter.
 	SourceReport = DataDir + "source.json"
 	// ReserveFile holds no data. It occupies space that the agent frees when the volume has run out.
@@ -147,7 +150,7 @@ const (
 
 // Constants for the failover-quorum option.
 const (
-	// QuorumPort is the port on which agents exchange votes.
+	// QuorumPort is the port on which agents exchange votes and positions.
 	QuorumPort = 6382
 	// ReplicationUser is the masteruser of replicas while failover-quorum is off.
 	ReplicationUser = "replication"

@@ -64,6 +64,14 @@ func ShortName(host string) string {
 	return PodOf(host)
 }
 
+// ShortNames returns the ShortName of each host.
+func ShortNames(hosts []string) (names []string) {
+	for _, host := range hosts {
+		names = append(names, ShortName(host))
+	}
+	return names
+}
+
 // Without returns a copy of hosts with the given hosts removed.
 func Without(hosts []string, excluded ...string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return slices.Contains(excluded, host) })

@@ -31,14 +31,18 @@ type agent struct {
 	handle   quorum.Handler // nil while the port is closed
 	status   *quorum.Status // as last announced
 
-	isSuspended      bool // a script holds back its ticks
-	hasFailedToWrite bool // Redis has exited for that reason
+	isSuspended      bool     // a script holds back its ticks
+	hasFailedToWrite bool     // Redis has exited for that reason
+	hasNewHistory    bool     // the next fsync is due at once
+	ahead            []string // by the last comparison of positions
 }
 
 func (u *unit) startAgent() {
 	a := &agent{}
 	u.agent, a.Applier = a, supervisor.Applier{Pod: container{u}, Voter: &a.voter, Memory: &a.memory}
+	u.spawn(func(t *task) { t.maintainAOF(a) })
 	u.spawn(func(t *task) {
+		a.voter.Position.Examine(0)
 		var tickedAt instant
 		isDue := func() bool { return !a.isSuspended && t.now > tickedAt && (a.hasReply() || t.now >= a.tickAt) }
 		for {
@@ -57,7 +61,7 @@ func (a *agent) hasReply() bool {
 func (t *task) tick(a *agent) {
 	if t.redis == nil && !a.process.Started.IsZero() {
 		a.process = control.Process{HasCrashed: !a.memory.HasLoaded, IsStopping: a.process.IsStopping}
-		a.voter.NoteExit()
+		a.voter.NoteExit(t.hasShutDown)
 		a.IsRefused.Store(false)
 		a.memory, a.hasFailedToWrite = a.memory.AfterExit(a.hasFailedToWrite), false
 	}
@@ -79,6 +83,7 @@ func (t *task) tick(a *agent) {
 	}
 	a.memory = d.Memory
 	a.PublishCandidacy(context.Background(), s)
+	a.hasNewHistory = a.HasNewHistory(s) || a.hasNewHistory
 
 	isDue := func(q *query) bool { return q == nil || q.began.Before(a.memory.ChangedAt) }
 	if d.NeedsPeers && isDue(a.peers) {
@@ -109,6 +114,17 @@ func (t *task) observe(a *agent) *control.Snapshot {
 			s.Volume.Data, s.Volume.HasEmptyAOF = topology.AOF, true
 		}
 		named, _ := topology.MajorityPrimary(t.cluster.Peers, s.Peers.Sentinels)
+		if a.voter.Position.Examine(0); named == t.host {
+			s.Volume.Comparison = a.voter.Position.Compare(context.Background(), t.cluster, s.Peers)
+			if t.clock().Sub(s.Peers.Ended) > replyTimeout/4 {
+				s.Peers = t.survey()
+			}
+			if now, _ := topology.MajorityPrimary(t.cluster.Peers, s.Peers.Sentinels); now != named {
+				s.Peers = nil
+				return s
+			}
+		}
+		a.ahead = s.Volume.Comparison.Ahead
 		s.Upstream = t.observeUpstream(s.Peers.RedisAt(named))
 		return s
 	}
@@ -137,7 +153,7 @@ func (t *task) observeUpstream(primary *topology.Redis) control.Upstream {
 
 // observeQuorum waits for the election state for at most one step.
 func (t *task) observeQuorum(a *agent) (state control.Quorum) {
-	if !t.hasQuorum {
+	if t.isVolatile {
 		return state
 	}
 	if a.election == nil {
@@ -211,8 +227,17 @@ func (u *unit) stopPod() {
 	u.agent.process.IsStopping = true
 	u.spawn(func(t *task) {
 		stop := func() {
+			a := u.agent
+			a.voter.Position.PrepareExit(context.Background(), u.cluster, a.voter.IsClosed())
 			poll.Sleep(step + u.upTo(2*step))
+			r := u.redis
+			isClean := r.isRunning() && r.isPersisted() && !r.isFull()
+			if isClean {
+				r.persist()
+				u.volume.synced = u.volume.aof
+			}
 			u.killRedis()
+			u.hasShutDown = isClean
 		}
 		if r := u.redis; r != nil {
 			shutdown.Run(context.Background(), u.cluster, shutdown.Process{IsRunning: func() bool { return u.redis == r }, Stop: stop})
@@ -225,6 +250,6 @@ func (u *unit) stopPod() {
 
 func (u *unit) killRedis() {
 	if u.redis != nil {
-		u.redis, u.agent.tickAt = nil, 0
+		u.redis, u.agent.tickAt, u.hasShutDown = nil, 0, false
 	}
 }

@@ -28,8 +28,10 @@ type ledger struct {
 	splitFor    time.Duration // how long two primaries have acknowledged writes since then
 	unsettledAt instant
 
-	hasLostVolume bool
-	violation     string
+	exposed        []exposure
+	hasOlderVolume bool
+	hasLostVolume  bool
+	violation      string
 }
 
 // history is what the checks have seen of one Redis process.
@@ -89,7 +91,7 @@ func (r *redis) acknowledge(risk rule) {
 	if last := r.data.previous; risk == isolated && last == r.lastWrite && r.since(last.at) == step {
 		last.atRisk = cmp.Or(last.atRisk, isolated) // It was on its way when the partition began.
 	}
-	r.stream.Offset++
+	r.stream.Offset += writeBytes
 	r.persist()
 	r.lastWrite, r.latest, r.writes = r.data, r.data, append(r.writes, r.data)
 }
@@ -243,7 +245,7 @@ func (w *world) isHealthy() bool {
 	})
 }
 
-// needsOperator reports whether failover-quorum waits because a record is lost, and no unit has the evidence.
+// needsOperator reports whether failover-quorum waits because a record or writes are lost, and no unit has the evidence.
 func (w *world) needsOperator() bool {
 	primary := w.agreedPrimary()
 	if w.since(w.faultsUntil) < 20*second || primary == nil || primary.redis == nil {
@@ -251,7 +253,7 @@ func (w *world) needsOperator() bool {
 	}
 	found := primary.agent.status
 	return found != nil && found.IsWaiting && found.Successor == "" && primary.agent.memory.Reasons&control.NoQuorum != 0 &&
-		slices.ContainsFunc(w.existing(), func(host string) bool { return w.at(host).volume.record.IsBlank() })
+		(w.hasOlderVolume || slices.ContainsFunc(w.existing(), func(host string) bool { return w.at(host).volume.record.IsBlank() }))
 }
 
 func (w *world) isSettled() bool { return w.since(w.unsettledAt) > 1500*ms }

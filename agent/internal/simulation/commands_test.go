@@ -128,7 +128,8 @@ func (r *redis) set(name string, value any) {
 		} else if *setting != value {
 			r.note(name, value, "from", r.running.unit)
 			if *setting = value.(int); name == config.PrioritySetting && value == config.Eligible {
-				r.isAppointed = r.isAppointed || r.running == r.hook || r.running.unit == r.primary && r.primary.volume.aof == nil && r.primary.redis == nil
+				r.isAppointed = r.isAppointed || r.running == r.hook ||
+					r.running.unit == r.primary && r.primary.redis == nil && (r.primary.volume.aof == nil || slices.Contains(r.primary.agent.ahead, r.host))
 				r.checkEligibility(r.running.unit)
 			}
 		}
@@ -236,6 +237,8 @@ func (r *redis) infoText(sections []any) string {
 	if has(node.Persistence) {
 		l.flag("loading", i.Loading)
 		l.flag("aof_enabled", i.AOFEnabled)
+		l.number("aof_current_size", i.AOFBytes)
+		l.number("aof_base_size", i.AOFBaseBytes)
 		l.flag("aof_rewrite_in_progress", i.AOFRewriting)
 		l.text("aof_last_write_status", string(i.LastAOFWrite))
 	}

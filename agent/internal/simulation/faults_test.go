@@ -141,6 +141,7 @@ var profiles = []profile{
 	{"third-unit", thirdUnit},
 	{"last-resort", lastResort},
 	{"grown-aof", grownAOF},
+	{"older-files", olderFiles},
 }
 
 func plannedChanges(w *world) {

@@ -188,7 +188,7 @@ func (w *world) checkLosses(data *write, limit time.Duration) {
 	if counted := time.Duration(count(lost, isCounted)) * step; counted > limit {
 		w.fail("too many acknowledged writes are lost: %s of them, and %s are allowed", counted, limit)
 	}
-	w.writes = nil
+	w.writes, w.exposed = nil, nil
 }
 
 func count[T any](all []T, matches func(T) bool) (n int) {

@@ -27,6 +27,8 @@ type redis struct {
 	isRoutineRewrite                     bool   // config.RoutineRewriteSetting
 	appended                             *write // the latest data in any file, including the temporary one of a rewrite
 	appendedAt                           instant
+	baseAt                               instant // the end of the last rewrite that has replaced the files
+	baseBytes                            int
 	subscriptions                        []*subscription
 
 	startedAt, ranAt, loadedAt, rewrittenAt, pausedUntil, stalledUntil instant
@@ -110,6 +112,9 @@ func (r *redis) run() {
 	}
 	r.persist()
 	r.expireKeys()
+	if r.now%second == 0 && r.isPrimary() && r.stream.Offset > r.stream.BacklogFrom && !r.isPaused() && r.pingSeconds == config.PingSeconds {
+		r.stream.Offset += helloBytes
+	}
 	r.watchSubscriptions()
 }
 
@@ -125,6 +130,9 @@ func (r *redis) persist() {
 		r.appended, r.appendedAt = r.data, r.now
 	}
 	if v := &r.volume; r.isPersisted() {
+		if r.rewrittenAt > r.baseAt {
+			v.base, v.synced, r.baseAt, r.baseBytes = v.base+1, r.data, r.rewrittenAt, aofBytes(r.data)
+		}
 		v.aof, v.isBlank, v.writtenAt, v.isOutdated = r.data, r.data == nil, max(v.writtenAt, r.appendedAt), false
 	}
 }
@@ -147,6 +155,9 @@ func (r *redis) info() topology.Info {
 	i := topology.Info{
 		Role: topology.RolePrimary, Stream: r.stream, Offset: int(r.stream.Offset), RunID: r.runID, Uptime: r.since(r.startedAt).Truncate(second),
 		HasKeys: r.data != nil, Loading: r.isLoading(), AOFEnabled: r.hasAOF, AOFRewriting: r.hasAOF && !r.isPersisted(),
+	}
+	if r.hasAOF {
+		i.AOFBytes, i.AOFBaseBytes = aofBytes(r.data), r.baseBytes
 	}
 	if i.HasKeys {
 		i.DatasetMemory = datasetBytes

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/position"
 	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/poll"
@@ -22,6 +23,7 @@ import (
 // its unit. A process can therefore simulate only one world at a time.
 func (w *world) enter() {
 	poll.Runtime, node.Network, quorum.Local = scheduler{w}, network{w}, pod{w}
+	position.Local = pod{w}
 	config.Load = func() (*config.Cluster, error) { return w.running.cluster, nil }
 	slog.SetDefault(slog.New(logger{w}))
 }
@@ -111,7 +113,7 @@ func (l logger) Handle(_ context.Context, record slog.Record) error {
 func TestSimulatedPackagesUseOnlyTheSeam(t *testing.T) {
 	bypass := regexp.MustCompile(`(?m)\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|New\w+)\(|\bpoll\.Wait\(|\bsync\.[A-Z]|^\s*(go|select) `)
 	for _, name := range []string{
-		"failover/handover/*", "failover/shutdown/*", "failover/quorum/*", "failover/promotion/*",
+		"failover/handover/*", "failover/shutdown/*", "failover/quorum/*", "failover/promotion/*", "failover/position/*",
 		"supervisor/apply", "supervisor/aof_replace", "supervisor/candidacy", "supervisor/sentinel_timer",
 	} {
 		paths, err := filepath.Glob("../" + name + ".go")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/position"
 	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/redis/node"
 )
@@ -56,6 +57,7 @@ type world struct {
 
 	planned, leaving []string
 	activation       string // of failover-quorum, in the peer relation
+	arePodsHeld      bool   // no pod starts
 	arePortsClosed   bool   // those of the agents
 	cutUntil         [maxUnits][maxUnits]instant
 	flakyUntil       instant // until then, agents are slow and lose replies
@@ -76,8 +78,10 @@ type unit struct {
 	volume      volume
 	isUp        bool
 	pod         int // counts the pods of this unit
+	boot        int // counts the starts of its node
 	frozenUntil instant
 	lostUntil   instant // until then, its node is down for longer than the charm waits
+	hasShutDown bool    // its last Redis has exited cleanly
 	redis       *redis
 	sentinel    *sentinel
 	agent       *agent
@@ -89,6 +93,9 @@ type unit struct {
 
 type volume struct {
 	aof        *write
+	synced     *write // what the AOF keeps in a power loss
+	base       int    // counts the rewrites
+	position   position.Position
 	isBlank    bool // it has an AOF without a write
 	writtenAt  instant
 	syncBegan  instant // config.SyncMarker; 0 if there is none
@@ -128,7 +135,7 @@ func (w *world) play(s setup, story func(*world)) {
 	w.units[0].mayStartEmpty = w.isVolatile
 	for _, u := range w.plannedUnits() {
 		if !w.isVolatile {
-			u.volume.aof, u.volume.writtenAt = w.confirmed, w.now
+			u.volume.aof, u.volume.synced, u.volume.writtenAt = w.confirmed, w.confirmed, w.now
 		}
 		if w.activation != "" && !w.isNew {
 			u.volume.activation = w.activation
@@ -166,6 +173,9 @@ func (w *world) advance() {
 		w.runCharm()
 	}
 	w.runClients()
+	if len(w.exposed) > 0 {
+		w.excuseWrites()
+	}
 }
 
 // runUntil advances until the condition holds, and reports whether it did so in time and without a violation.
@@ -186,7 +196,7 @@ func (u *unit) hasLeft() bool {
 }
 
 func (u *unit) startPod() {
-	if !u.isUp && slices.Contains(u.existing(), u.host) && !u.hasLeft() {
+	if !u.isUp && !u.arePodsHeld && slices.Contains(u.existing(), u.host) && !u.hasLeft() {
 		u.note("pod starts")
 		u.isUp, u.pod, u.dataTime = true, u.pod+1, u.volume.writtenAt
 		u.configure()
@@ -197,6 +207,7 @@ func (u *unit) startPod() {
 
 func (u *unit) killPod() {
 	u.note("pod is gone")
+	u.hasShutDown = u.hasShutDown && u.redis == nil
 	u.isUp, u.redis, u.sentinel, u.agent, u.mayStartEmpty = false, nil, nil, nil, false
 }
 

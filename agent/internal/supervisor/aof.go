@@ -22,14 +22,15 @@ import (
 // only in its memory, and a crash loses them. With "appendfsync no", each write reaches the kernel's page cache before it is
 // acknowledged. This loop flushes that cache, even while Redis is stalled.
 //
-// After each flush, the loop makes Redis run an fsync too, because WAITAOF counts only Redis's own fsyncs.
-func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
+// After each flush, the loop makes Redis run an fsync too, because WAITAOF counts only Redis's own fsyncs. It then stores the
+// position that it has flushed. A signal on early starts the next pass at once.
+func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit, early poll.Signal) {
 	var failures errlog.Log
 	var schedule fsyncSchedule
 	var repair aofRepair
 	hasFailed := false // an fsync failed, and Redis is not yet set to fsync by itself
 	for pause := time.Second; server.isRunning(); pause = schedule.pause(time.Now()) {
-		time.Sleep(pause)
+		poll.Wait(early, pause)
 		cluster, err := config.Load()
 		failures.Record(err, "sync: the settings cannot be read")
 		if err != nil {
@@ -41,6 +42,7 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 			continue
 		}
 		failures.Record(unmarkAOF(ctx, own), "sync: the append-only file stays marked as outdated")
+		sample := voter.Position.Sample(ctx, cluster, voter.IsClosed())
 		if !hasFailed && cluster.Persistence != config.Durable { // With "durable", Redis fsyncs every write itself.
 			err := volume.FlushAOF()
 			if err == nil {
@@ -48,6 +50,9 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 			}
 			failures.Record(err, "sync: the append-only file cannot be fsynced; leaving that to Redis")
 			hasFailed = err != nil
+		}
+		if !hasFailed && !repair.isNeeded {
+			voter.Position.Store(ctx, cluster, sample)
 		}
 		if hasFailed {
 			voter.NoteFailedFsync()

@@ -28,6 +28,18 @@ type Applier struct {
 	endSuspension  func() // set while the suspended AOF of this unit is current
 	candidacy      candidacy
 	slowing        query[error]
+	history        string // the replication ID at the last call of HasNewHistory that returned true
+}
+
+// HasNewHistory reports, once, that the local Redis serves or replicates under a new replication ID. Its position is then due at
+// once, because positions compare only within one history.
+func (p *Applier) HasNewHistory(s *control.Snapshot) bool {
+	r := &s.Redis
+	isNew := r.SyncState() == topology.HasData && !(r.IsMaster() && s.Quorum.IsClosed) && r.Stream.ReplID != p.history
+	if isNew {
+		p.history = r.Stream.ReplID
+	}
+	return isNew
 }
 
 // ApplyAll applies the actions of one tick in order, and logs their results.

@@ -57,6 +57,8 @@ type loop struct {
 	// A reply of another pod or a log line of Redis starts the next tick early. Redis logs each change of role or replication.
 	replied, logged poll.Signal
 	loggedAt        time.Time
+
+	newHistory poll.Signal // to maintainAOF
 }
 
 // tick runs the loop once, and returns the longest time until the next tick.
@@ -79,6 +81,9 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 		StopsGrowth: l.memory.StopsGrowth(), RefusesAllGrowth: l.memory.RefusesAllGrowth(), AllowsRewrites: l.memory.AllowsAutoRewrites(),
 	})
 	l.PublishCandidacy(ctx, snapshot)
+	if l.HasNewHistory(snapshot) {
+		l.newHistory.Send()
+	}
 	l.queryOtherPods(ctx, snapshot, decision)
 	return decision.Pause
 }

@@ -64,18 +64,22 @@ func (l *loop) observe(ctx context.Context) *control.Snapshot {
 
 func (l *loop) observeBeforeStart(ctx context.Context, s *control.Snapshot) {
 	c := s.Cluster
-	l.repairVolume()
-	s.Volume.Data, s.Volume.AOFBytes, s.Volume.WrittenAt = l.volume.Data(), volume.AOFSize(), volume.LastWrite()
-	s.Volume.IsLarge, s.Volume.HasEmptyAOF = s.Volume.AOFBytes > c.Limits.LargeBytes, l.volume.HasEmptyAOF()
 	s.Peers, s.Upstream = l.survey(ctx, c), control.Upstream{}
 	host, _ := topology.MajorityPrimary(c.Peers, s.Peers.Sentinels)
+	if l.voter.Position.Examine(l.volume.DamagedBytes()); host == c.Host || l.volume.Data() == topology.Damaged {
+		s.Volume.Comparison = l.voter.Position.Compare(ctx, c, s.Peers)
+		s.Peers = l.renew(ctx, c, s.Peers)
+	}
+	hasChanged := l.repairVolume(s.Volume.Comparison)
+	s.Volume.Data, s.Volume.AOFBytes, s.Volume.WrittenAt = l.volume.Data(), volume.AOFSize(), volume.LastWrite()
+	s.Volume.IsLarge, s.Volume.HasEmptyAOF = s.Volume.AOFBytes > c.Limits.LargeBytes, l.volume.HasEmptyAOF()
 	if primary := s.Peers.RedisAt(host); primary.Reply == topology.Replied {
 		s.Upstream.AcceptsReplicas = acceptsReplicas(ctx, c, primary)
 		l.upstreamFormat, s.Upstream.IsUnreadable = l.checkFormat(ctx, primary)
 		s.Peers = l.renew(ctx, c, s.Peers)
 	}
-	if named, isNamed := topology.MajorityPrimary(c.Peers, s.Peers.Sentinels); isNamed && named != host {
-		s.Peers = nil // Upstream describes the former primary.
+	if named, isNamed := topology.MajorityPrimary(c.Peers, s.Peers.Sentinels); isNamed && named != host || hasChanged {
+		s.Peers = nil // Upstream describes the former primary, or Comparison the former file.
 	}
 }
 

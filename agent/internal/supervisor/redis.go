@@ -30,6 +30,7 @@ func RunRedis(ctx context.Context) error {
 	})
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
 	l := &loop{notifiesCharm: files.Exists(config.LiveRedisConf), replied: make(poll.Signal, 1), logged: make(poll.Signal, 1)}
+	l.newHistory = make(poll.Signal, 1)
 	l.Applier = Applier{Pod: l, Voter: &l.voter, Memory: &l.memory}
 	if !l.retry(stopped, func() (err error) { l.cluster, err = config.Load(); return err }) {
 		return nil
@@ -80,7 +81,10 @@ func (l *loop) runUntilExit(ctx context.Context, stopped <-chan struct{}) (isSto
 		select {
 		case <-stopped:
 			l.isStopping.Store(true)
-			shutdown.Run(ctx, cluster, shutdown.Process{IsRunning: redis.isRunning, Stop: redis.stop})
+			shutdown.Run(ctx, cluster, shutdown.Process{IsRunning: redis.isRunning, Stop: func() {
+				l.voter.Position.PrepareExit(ctx, cluster.Reload(), l.voter.IsClosed())
+				redis.stop()
+			}})
 		case <-redis.exited:
 		}
 	})
@@ -88,6 +92,7 @@ func (l *loop) runUntilExit(ctx context.Context, stopped <-chan struct{}) (isSto
 		l.sleep(l.tick(ctx))
 	}
 	stopping.Wait()
+	l.voter.NoteExit(redis.command.ProcessState.Success())
 	return l.isStopping.Load()
 }
 
@@ -104,7 +109,6 @@ func (l *loop) noteExit(lastBackoff time.Duration) (crashed *process, backoff ti
 	if crashed != nil && lastBackoff > 0 {
 		reportEnded(crashed.lastLogLine())
 	}
-	l.voter.NoteExit()
 	const crashReportTime = 5 * time.Second
 	l.remember(l.memory.AfterExit(l.redis.hasFailed() && time.Since(*l.writeErrorAt.Load()) < crashReportTime), false)
 	l.IsRefused.Store(false)

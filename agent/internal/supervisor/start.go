@@ -35,7 +35,7 @@ func (l *loop) examineVolume(crashed *process) (err error) {
 	if err := volume.ExposeLostManifest(); err != nil {
 		return fmt.Errorf("the append-only file has no manifest: %w", err)
 	}
-	errlog.Warn(volume.CutZeroTail(), "guarded start: zeros at the end of the append-only file cannot be cut off")
+	errlog.Warn(volume.CutTornTail(), "guarded start: the incomplete end of the append-only file cannot be cut off")
 	l.storedEpoch, err = volume.StandbyEpoch()
 	errlog.Warn(err, "term: it cannot be read from the volume")
 	l.volume = volume.Volume{Server: rdb.Server(l.cluster.Server)}
@@ -43,6 +43,7 @@ func (l *loop) examineVolume(crashed *process) (err error) {
 	if l.detectDamage(crashed) {
 		notify.Charm(notify.Now)
 	}
+	l.voter.Position.Examine(l.volume.DamagedBytes())
 	return nil
 }
 
@@ -57,11 +58,20 @@ func listCommands(modules string) ([]string, error) {
 	return found.Commands, err
 }
 
-// repairVolume removes damaged data if the operator has permitted that, and forgets damage that a new setting may resolve.
-func (l *loop) repairVolume() {
+// repairVolume removes damaged data if the operator has permitted that and no other unit has more. It forgets damage that a new
+// setting may resolve.
+func (l *loop) repairVolume(compared control.Comparison) (hasChanged bool) {
 	l.volume.Server = rdb.Server(l.cluster.Server)
+	wasDamaged := l.volume.Data() == topology.Damaged
+	if l.volume.ReportBetterCopies(compared.Ahead) {
+		notify.Charm(notify.Now)
+	}
+	if len(compared.Ahead) > 0 && files.Exists(config.RepairPermit) {
+		slog.Warn("guarded start: the file is not repaired, since another unit has more", "units", config.ShortNames(compared.Ahead))
+		files.Discard(config.RepairPermit)
+	}
 	var err error
-	isPermitted := l.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit)
+	isPermitted := wasDamaged && files.Exists(config.RepairPermit)
 	if isPermitted {
 		// The election state of failover-quorum tells other units which writes this unit has. The truncation may drop some.
 		err = l.voter.Forget()
@@ -77,6 +87,7 @@ func (l *loop) repairVolume() {
 	if l.volume.SettingsChanged() {
 		l.volume.ClearDamage()
 	}
+	return wasDamaged && l.volume.Data() != topology.Damaged
 }
 
 // checkFormat returns the RDB format of the primary if the local server cannot read it. A format that cannot be determined counts
@@ -120,7 +131,7 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	go admit(ctx, c, "standby", waitingStandby(), isFull, redis.exited)
 	go l.memoryWatcher.Run(ctx, redis.command.Process.Pid, redis.exited)
 	go clientlog.Copy(ctx, node.LocalRedis(c).Server, redis.exited, &clientlog.SlowlogReader{}, &clientlog.ACLLogReader{})
-	go maintainAOF(ctx, redis, &l.voter.Unit)
+	go maintainAOF(ctx, redis, &l.voter.Unit, l.newHistory)
 	go archiver.PublishTime(ctx, c, redis.exited)
 	return nil
 }

@@ -23,6 +23,8 @@ class AofDamage(AgentReport):
     total: int
     file: Name
     reason: str
+    better_copies: tuple[Name, ...] = ()
+    """The hosts that have more than a repair would leave."""
 
     @property
     def is_whole(self) -> bool:

@@ -91,6 +91,8 @@ def why_no_repair(state: ClusterState, confirmed: int) -> str | None:
         return messages.NOT_DAMAGED
     if "databases" in found.reason:
         return damaged(state)
+    if found.better_copies:
+        return messages.NOT_REPAIRED.format(units=state.units(found.better_copies))
     if confirmed != found.bytes:
         return messages.NOT_CONFIRMED_BYTES.format(bytes=found.bytes, total=found.total)
     return None
@@ -105,11 +107,20 @@ def damaged(state: ClusterState) -> str | None:
         return None
     if "databases" in found.reason:
         return messages.TOO_FEW_DATABASES.format(file=found.file, databases=state.config.databases)
+    if found.better_copies:
+        return None
     text = messages.UNREADABLE if found.is_whole else messages.DAMAGED
     unit = state.unit(state.host)
     return text.format(
         bytes=found.bytes, total=found.total, file=found.file, why=found.reason, unit=unit
     )
+
+
+def awaits_better_copy(state: ClusterState) -> str | None:
+    found = state.volume.damage
+    if found is None or not found.better_copies:
+        return None
+    return messages.BETTER_COPY.format(file=found.file, units=state.units(found.better_copies))
 
 
 def unusable(state: ClusterState) -> str | None:

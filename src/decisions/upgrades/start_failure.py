@@ -32,7 +32,12 @@ def _cause(state: ClusterState) -> str:
     """
     for names in state.missing.values():
         return messages.WHY_IMAGE_LACKS.format(names="; no ".join(names))
-    volume_checks = (recovery.damaged, disk_space.full, recovery.unusable)
+    volume_checks = (
+        recovery.damaged,
+        recovery.awaits_better_copy,
+        disk_space.full,
+        recovery.unusable,
+    )
     if versions.unsupported_data(state) or any(problem(state) for problem in volume_checks):
         return ""
     for name, container in state.containers.items():

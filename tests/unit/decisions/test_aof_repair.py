@@ -11,6 +11,7 @@ from tests.unit.support.states import at_rest
 
 AOF = ("appendonly.aof.1.incr.aof", "Bad file format")
 END, WHOLE = AofDamage(512, 4096, *AOF), AofDamage(4096, 4096, *AOF)
+OUTRANKED = AofDamage(512, 4096, *AOF, better_copies=(at_rest().planned[1],))
 
 
 def test_intact_aof_has_no_status():
@@ -25,8 +26,9 @@ def test_intact_aof_has_no_status():
         (END, 4096, "confirm with bytes=512"),
         (WHOLE, 512, "confirm with bytes=4096"),
         (AofDamage(4096, 4096, "dump.rdb", "more than 16 databases"), 4096, "databases"),
+        (OUTRANKED, 512, "would leave less data than there is on redis-k8s/1"),
     ],
-    ids=["sound", "another number", "all", "nothing to save", "intact"],
+    ids=["sound", "another number", "all", "nothing to save", "intact", "a better copy"],
 )
 def test_repair_needs_exact_byte_count_and_corrupt_data(
     found: AofDamage | None, confirmed: int, reason: str

@@ -389,6 +389,12 @@ UNIT["blocked"] = [
 ]
 UNIT["waiting"] = [
     (
+        "Waiting for a full sync: a.incr.aof is corrupt, and the data is on redis-k8s/1",
+        at_rest().with_volume(
+            damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format", at_rest().planned[1:2])
+        ),
+    ),
+    (
         "Waiting for Redis... It hangs: unless a long command is running, delete the pod "
         "redis-k8s-0",
         replace(

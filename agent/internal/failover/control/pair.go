@@ -40,25 +40,40 @@ func (t *tick) isUncounted() bool {
 	}
 }
 
-// offerReplica makes the replica of a primary that has no loadable data eligible. A damaged file is given up only for a replica that
-// was in sync until lately, and has not restarted since.
+// offerReplica makes the replica of a primary that has no loadable data eligible. Unless positions show that the replica is ahead, a
+// damaged file is given up only for one that was in sync until lately, and has not restarted since.
 func (t *tick) offerReplica(data topology.Data, peers *topology.Survey) {
+	isSuitable := func(r *topology.Redis) bool {
+		return data == topology.NoData || !r.LinkNeverUp && !peers.MayRefuse(r.Host)
+	}
+	// The charm promotes a departing unit that has more data.
+	if best := t.bestToOffer(t.otherUnits(), peers, isSuitable); slices.Contains(t.Cluster.Peers, best) {
+		t.offer(best, peers, "guarded start: this node has no data that it can load; its replica is made eligible")
+	}
+}
+
+// bestToOffer returns the suitable host with the newest data. It returns "" until all are ready, and once one is eligible.
+func (t *tick) bestToOffer(hosts []string, peers *topology.Survey, isSuitable func(*topology.Redis) bool) string {
 	var candidates []topology.Candidate
-	for _, host := range t.otherUnits() {
+	for _, host := range hosts {
 		if r := peers.RedisAt(host); r.Reply != topology.Replied || r.Loading || r.IsEligible() {
-			return
-		} else if !r.HasLostData() && (data == topology.NoData || !r.LinkNeverUp && !peers.MayRefuse(host)) {
+			return ""
+		} else if !r.HasLostData() && isSuitable(r) {
 			candidates = append(candidates, topology.CandidateOf(r, t.now, time.Time{}))
 		}
 	}
-	// The charm promotes a departing unit that has more data.
-	if best := topology.Hosts(topology.Rank(candidates)); len(best) > 0 && slices.Contains(t.Cluster.Peers, best[0]) {
-		if peers.MayRefuse(best[0]) {
-			t.do(Action{Kind: ForgetLink, Host: best[0]})
-			return
-		}
-		t.do(Action{Kind: OfferReplica, Host: best[0]}.
-			info("guarded start: this node has no data that it can load; its replica is made eligible", "replica", best[0]))
+	if len(candidates) == 0 {
+		return ""
+	}
+	return topology.Rank(candidates)[0].Host
+}
+
+// offer takes the next step towards a replica that Sentinel accepts.
+func (t *tick) offer(host string, peers *topology.Survey, message string) {
+	if peers.MayRefuse(host) {
+		t.do(Action{Kind: ForgetLink, Host: host})
+	} else {
+		t.do(Action{Kind: OfferReplica, Host: host}.info(message, "replica", host))
 	}
 }
 

@@ -42,12 +42,19 @@ type Volume struct {
 	WrittenAt            time.Time     // likewise; the last write to the data files
 	IsLarge              bool          // likewise; a failover or a full sync is faster than loading the AOF
 	HasEmptyAOF          bool          // likewise
+	Comparison           Comparison    // likewise, if this unit is named as the primary, or its file is damaged
 	MayStartEmpty        bool          // the charm allows this unit to be the primary without data
 	StandbyEpoch         config.StandbyEpoch
 	ErrorAt              time.Time // when Redis last logged a failed write
 	MeasuredBytes        int64     // the result of MeasureData, in one snapshot
 	HasFailedMeasurement bool      // likewise
 	Space
+}
+
+// Comparison says how the local file compares with the copies of the other units; see package position.
+type Comparison struct {
+	Ahead        []string // the units that show writes which this file may lack
+	IsIncomplete bool     // a pod runs, and its agent has not started or its Redis is stalled
 }
 
 // Space is the room on the volume. It is zero while unknown.
@@ -110,6 +117,7 @@ type Memory struct {
 	reportedDown   stopwatch // Redis is not running, and a Sentinel reports it down as the primary
 	alone          stopwatch // Redis is not running, and no other Sentinel answers
 	unsure         stopwatch // Redis is not running, and a silent Sentinel may have promoted it
+	uncompared     stopwatch // Redis is not running, and Comparison.IsIncomplete
 	primary        primaryMemory
 	replica        replicaMemory
 	stall          stallMemory

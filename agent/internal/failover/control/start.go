@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -14,6 +15,9 @@ const sentinelRetry = 8 * time.Second
 
 // copyWait is how long a single unit without persistence waits for joining or silent departing units, which may have the data.
 const copyWait = time.Minute
+
+// comparisonWait is how long a primary waits for the position of a unit that is starting or stalled.
+const comparisonWait = 10 * time.Second
 
 // start chooses the role of a Redis that is not running. Normally it becomes the primary only if it has its data and a majority
 // of the Sentinels names it. The Sentinels of departing units do not count towards the majority.
@@ -37,6 +41,7 @@ func (t *tick) start() {
 	t.Memory.reportedDown.measure(isDown, t.now)
 	mayBePromoted := t.lacksSentinel(peers) && isYielding(peers.RedisAt(primary), c.Host)
 	mayBeMistaken := (data == topology.NoData || peers.RedisAt(primary).IsFenced()) && mayChooseFormerProcess(c.Host, sentinels)
+	uncomparedFor := t.Memory.uncompared.measure(t.Volume.Comparison.IsIncomplete, t.now)
 	unsureFor := t.Memory.unsure.measure(mayBePromoted || mayBeMistaken, t.now)
 
 	switch {
@@ -57,6 +62,10 @@ func (t *tick) start() {
 		t.waitToStart("no majority of the Sentinels names a primary")
 	case IsBeingReplaced(c.Host, sentinels):
 		t.waitToStart("a failover from this node is under way")
+	case len(t.Volume.Comparison.Ahead) > 0:
+		t.yieldToNewerCopy(peers, isDown)
+	case t.Volume.Comparison.IsIncomplete && uncomparedFor < comparisonWait:
+		t.waitToStart("another unit has not told how far its data goes")
 	case data == topology.AOF || data == topology.Snapshot:
 		t.startWithData(peers, isDown)
 	default:
@@ -126,6 +135,19 @@ func (t *tick) reasonToYield() string {
 		return "whose restart would leave a gap in continuous backup"
 	}
 	return ""
+}
+
+// yieldToNewerCopy decides for a unit that the Sentinels name as the primary, although another has writes that its file may lack.
+func (t *tick) yieldToNewerCopy(peers *topology.Survey, isDown bool) {
+	ahead := t.Volume.Comparison.Ahead
+	t.waitToStart("the file of this node may lack writes of " + strings.Join(config.ShortNames(ahead), ", "))
+	if best := t.bestToOffer(ahead, peers, func(*topology.Redis) bool { return true }); best != "" {
+		t.offer(best, peers, "guarded start: a replica with newer data is made eligible")
+	}
+	isEligible := func(host string) bool { return peers.RedisAt(host).IsEligible() }
+	if !isDown && slices.ContainsFunc(ahead, isEligible) {
+		t.requestFailover(executorsToYield(t.Cluster, peers.Sentinels), "guarded start: the Sentinels name this node, whose data is older")
+	}
 }
 
 // startWithoutData decides for a unit that the Sentinels name as the primary, but that would erase the data of its replicas.

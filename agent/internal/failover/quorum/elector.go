@@ -53,7 +53,7 @@ func (e *Elector) Observe(ctx context.Context) control.Quorum {
 }
 
 func (e *Elector) reconcilePort(ctx context.Context, c *config.Cluster) (err error) {
-	if isDesired := c.FailoverQuorum != ""; isDesired && e.port == nil {
+	if isDesired := c.FailoverQuorum != "" || c.Persists() && len(c.PeersAndLeaving()) > 1; isDesired && e.port == nil {
 		e.port, err = Local.Listen(ctx, c, e.handle)
 	} else if !isDesired && e.port != nil {
 		files.CloseQuietly(e.port)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pod-agent/internal/failover/position"
 	"pod-agent/internal/topology"
 )
 
@@ -43,12 +44,21 @@ type modelUnit struct {
 	login               int8 // generation whose ACL user this unit logs in as (masteruser); 0 if it may not replicate
 	user                int8 // generation whose ACL user exists on this unit, for its replicas; 0 if none
 
+	file modelFile // since the last restart
+
 	record   uint16 // an index into model.records
 	progress uint16
 	won      uint16 // index into model.records; set from winning an election until accepting replicas, otherwise 0
 }
 
-type budget struct{ writes, promotions, elections, restarts, wipes int8 }
+// modelFile is what the position beside the AOF says at a restart.
+type modelFile struct {
+	replID, offset int8
+	isOlder        bool // the node has lost power, or the volume is a snapshot
+	isExact        bool // a replica has exited cleanly
+}
+
+type budget struct{ writes, promotions, elections, restarts, wipes, powerCuts, exits int8 }
 
 type state struct {
 	units     [maxUnits]modelUnit
@@ -94,7 +104,7 @@ func (m *model) record(u *modelUnit) Record { return m.records.values[u.record] 
 func (m *model) progressNumber(p Progress) uint16 { return m.progresses.number(p, p) }
 
 func (m *model) recordNumber(r Record) uint16 {
-	key := appendGeneration(make([]byte, 0, 64), r.Joined)
+	key := appendGeneration(append(append(make([]byte, 0, 64), r.Exit.ReplID...), byte(r.Exit.Confirmed), ';'), r.Joined)
 	for _, g := range r.Promised {
 		key = appendGeneration(key, g)
 	}
@@ -135,18 +145,46 @@ func (m *model) observe(u *modelUnit) { m.change(u, func(p *Progress) { p.Observ
 func (m *model) vote(w *state, i int) Vote {
 	u := &w.units[i]
 	m.observe(u)
-	vote := VoteOf(strconv.Itoa(i), m.record(u), m.progresses.values[u.progress], true)
+	vote := VoteOf(strconv.Itoa(i), m.record(u), m.progresses.values[u.progress], true, m.claim(w, i))
 	if m.distort != nil {
 		m.distort(&vote)
 	}
 	return vote
 }
 
+// claim describes a unit that has run on by its stream, and any other by its file.
+func (m *model) claim(w *state, i int) position.Claim {
+	claim, f, progress := position.Claim{Host: strconv.Itoa(i)}, w.units[i].file, m.progresses.values[w.units[i].progress]
+	switch id := strconv.Itoa(int(f.replID)); {
+	case m.budget.powerCuts+m.budget.exits == 0:
+	case progress.ReplID != "":
+		claim.Data = position.Data{ReplID: progress.ReplID, Offset: progress.Offset, WrittenTo: progress.Offset}
+		if u := w.units[i]; u.former != 0 && progress.HasLeft {
+			claim.Data.ReplID = strconv.Itoa(int(u.former))
+		}
+	case f.isOlder:
+		claim.File = position.File{Trust: position.Unsynced, ReplID: id, Offset: int64(f.offset), Reach: int64(f.offset)}
+	case f.isExact:
+		claim.Data = position.Data{ReplID: id, Offset: int64(f.offset), WrittenTo: int64(f.offset)}
+	}
+	return claim
+}
+
+// keptWrites returns the writes of the units that have run on, or have exited cleanly.
+func (m *model) keptWrites(w *state) (writes, units set) {
+	for i, u := range w.units[:m.units] {
+		if u.file.isExact || u.file == (modelFile{}) {
+			writes, units = writes|u.writes, units|1<<i
+		}
+	}
+	return writes, units
+}
+
 // newReplID returns an unused replication ID.
 func (m *model) newReplID(w *state) int8 {
 	for id := int8(1); ; id++ {
 		if !slices.ContainsFunc(w.units[:m.units], func(u modelUnit) bool {
-			return u.replID == id || u.former == id || m.progresses.values[u.progress].ReplID == strconv.Itoa(int(id))
+			return u.replID == id || u.former == id || u.file.replID == id || m.progresses.values[u.progress].ReplID == strconv.Itoa(int(id))
 		}) {
 			return id
 		}
@@ -200,7 +238,7 @@ func (m *model) sentinelEvents(w state, i int, visit visit) {
 			next := w
 			n := &next.units[i]
 			n.isMaster, n.isLinked, n.writes, n.replID, n.offset = false, true, primary.writes, primary.replID, primary.offset
-			n.former, n.formerUntil = 0, 0
+			n.former, n.formerUntil, n.file = 0, 0, modelFile{}
 			m.observe(n)
 			visit(next, "%d syncs from %d", i, p)
 		}
@@ -243,11 +281,26 @@ func (m *model) writeEvents(w state, i int, visit visit) {
 	}
 }
 
-// crashEvents generates restarts, with and without loss of the volume.
+// crashEvents generates restarts: with the whole volume, without its last write, or without the volume.
 func (m *model) crashEvents(w state, i int, visit visit) {
 	next := w
 	next.dropUser(i)
 	next.units[i] = modelUnit{writes: w.units[i].writes, record: w.units[i].record, replID: m.newReplID(&w), isMaster: true}
+	u := w.units[i]
+	if cut, n := next, &next.units[i]; w.left.powerCuts > 0 && u.offset > 0 && u.file == (modelFile{}) {
+		cut.left.powerCuts--
+		cut.units[i].writes, cut.units[i].file = n.writes&(n.writes-1), modelFile{replID: u.replID, offset: u.offset - 1, isOlder: true}
+		kept, _ := m.keptWrites(&cut)
+		cut.confirmed &= kept
+		visit(cut, "%d loses power, and its last write", i)
+	}
+	exact := position.Data{ReplID: strconv.Itoa(int(u.replID)), Offset: int64(u.offset)}
+	if left, record := next, m.record(&u); w.left.exits > 0 && !u.isMaster {
+		left.left.exits--
+		record.Exit = m.progresses.values[u.progress].ExitAt(exact)
+		left.units[i].record, left.units[i].file = m.recordNumber(record), modelFile{replID: u.replID, offset: u.offset, isExact: true}
+		visit(left, "%d exits cleanly, and starts again", i)
+	}
 	if wiped := next; w.left.wipes > 0 {
 		wiped.left.wipes--
 		wiped.units[i].writes, wiped.units[i].record = 0, 0
@@ -282,7 +335,8 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 			continue
 		}
 		for asked := range set(1 << m.units) {
-			if !asked.has(i) || !members.has(i) {
+			// After a power cut, only the writes of a unit that answers are safe.
+			if _, keepers := m.keptWrites(&w); !asked.has(i) || !members.has(i) || w.left.powerCuts < m.budget.powerCuts && keepers&^asked != 0 {
 				continue
 			}
 			next, g := w, Generation{0, strconv.Itoa(i), members.hosts()}
@@ -300,7 +354,7 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 					votes = append(votes, vote)
 				}
 			}
-			if votes.Prove(g.Primary, existing) {
+			if votes.WithComparedFiles().Prove(g.Primary, existing) {
 				next.units[i].won = m.recordNumber(Record{Joined: g})
 			}
 			visit(next, "%d gets promises for generation %d of %v from %v", i, g.Number, g.Members, asked.hosts())
@@ -410,6 +464,9 @@ var models = map[string]model{
 	"restart":      {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, elections: 2, restarts: 1}},
 	"all restart":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 1, elections: 1, restarts: 3}},
 	"lost volume":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, elections: 2, wipes: 1}},
+	"power cut":    {units: 3, memberships: []set{three}, budget: budget{writes: 2, promotions: 1, elections: 1, powerCuts: 2}},
+	"clean exits":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 1, elections: 2, exits: 1}},
+	"older file":   {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 1, elections: 1, powerCuts: 1, exits: 2}},
 	"scaling up":   {units: 5, memberships: []set{three, five}, budget: budget{writes: 1, promotions: 1, elections: 2}},
 	"scaling down": {units: 4, memberships: []set{0b1111, three}, budget: budget{writes: 1, promotions: 1, elections: 2}},
 }
@@ -445,6 +502,16 @@ func TestWeakenedProtocolLosesWrites(t *testing.T) {
 	for name, m := range map[string]model{
 		"a restarted unit counts as behind": weaken("all restart", func(m *model) {
 			m.distort = func(v *Vote) { v.Confirmed.Offset %= endOfGeneration }
+		}),
+		"a primary's file counts as complete": weaken("power cut", func(m *model) {
+			m.distort = func(v *Vote) { v.Copy = position.Claim{} }
+		}),
+		"a clean exit shows nothing": weaken("older file", func(m *model) {
+			m.distort = func(v *Vote) {
+				if v.IsRestarted {
+					v.Copy.Data = position.Data{}
+				}
+			}
 		}),
 		"a new volume joins any primary": weaken("lost volume", func(m *model) { m.admitsAnyone = true }),
 		"promised members are ignored": weaken("scaling up", func(m *model) {

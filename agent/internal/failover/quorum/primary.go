@@ -138,7 +138,7 @@ func (k *task) isMajorityBlank(ctx context.Context, votes Votes) bool {
 func (k *task) campaign(ctx context.Context, own Response) error {
 	// First check that this unit would win, like Raft's pre-vote. The real vote is disruptive, because each voter disconnects
 	// from its current primary.
-	all := k.survey(ctx, own, k.isProven)
+	all := k.survey(ctx, own, func(all responses) bool { return all.votes().ProveWithoutFiles(k.cluster.Host, k.existing()) })
 	if !k.isProven(all) {
 		k.unit.noteLostElection()
 		return k.awaitQuorum(ctx, all)
@@ -336,7 +336,7 @@ func (k *task) report(found *Status) {
 	}
 	if found != nil && found.IsWaiting {
 		slog.Warn("quorum: this primary may lack confirmed writes, and waits",
-			"silent", shortNames(found.Silent), "successor", config.ShortName(found.Successor))
+			"silent", config.ShortNames(found.Silent), "successor", config.ShortName(found.Successor))
 	}
 	Local.Announce(found)
 }

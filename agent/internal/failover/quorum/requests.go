@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/position"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
@@ -68,7 +69,7 @@ func (all responses) votes() (votes Votes) {
 	for _, each := range all {
 		votes = append(votes, each.Vote)
 	}
-	return votes
+	return votes.WithComparedFiles()
 }
 
 // ready returns the responses of the units whose Redis is running and has loaded its data.
@@ -103,6 +104,9 @@ func gather(known responses, hosts []string, failures *errlog.Log, call func(hos
 }
 
 func (u *Unit) handle(ctx context.Context, c *config.Cluster, action, payload string) ([]byte, error) {
+	if action == position.Verb {
+		return u.Position.Answer(ctx, c, u.IsClosed())
+	}
 	var r request
 	if err := json.Unmarshal([]byte(payload), &r); err != nil {
 		return nil, err

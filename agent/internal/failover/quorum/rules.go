@@ -8,6 +8,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"pod-agent/internal/failover/position"
 )
 
 // Generation is a period during which one Redis process is the elected primary of a fixed set of units, like a term in Raft.
@@ -37,6 +39,11 @@ type Vote struct {
 	Record    Record
 	Confirmed Position // upper bound for the writes that this unit has acknowledged
 	Has       Position // position up to which the unit has all majority-acknowledged writes; zero if unknown
+
+	// The vote of a unit that has joined no generation since its Redis started rests on its volume, which may have gone back in time.
+	IsRestarted bool           `json:",omitzero"`
+	IsLoaded    bool           `json:",omitzero"`
+	Copy        position.Claim `json:",omitzero"`
 }
 
 // Votes holds one Vote per unit that replied.
@@ -82,10 +89,46 @@ func (all Votes) IsMajority(members, existing []string) bool {
 	return len(left)-len(all.missing(left)) >= min(len(members)/2+1, len(left))
 }
 
+// WithComparedFiles returns the votes as they count once the file of each restarted primary is compared with the other copies.
+func (all Votes) WithComparedFiles() Votes {
+	compared := slices.Clone(all)
+	for i, primary := range all {
+		// An operator's choice is a generation of one member, and stands.
+		if g := primary.Record.Joined; !primary.IsRestarted || g.Primary != primary.Host || len(g.Members) == 1 {
+			continue
+		}
+		for j, other := range all {
+			if other.Copy.Outranks(primary.Copy) {
+				compared[i].Has = Position{}
+			}
+			if number := primary.Record.Joined.Number; other.IsLoaded && other.Record.Joined.Number == number && other.Copy.Replaces(primary.Copy) {
+				compared[j].Has = Position{number, endOfGeneration}
+			}
+		}
+	}
+	return compared
+}
+
 // Prove reports whether the votes show that host has every write that a majority has acknowledged. The result is final only if
 // the votes are replies to PROMISE, the request that stops a unit's replication. Otherwise the voters may still acknowledge more
 // writes from another primary.
+//
+// A proof that needs a restarted unit gives way to that of a unit with more.
 func (all Votes) Prove(host string, existing []string) bool {
+	candidate, _ := all.of(host)
+	hasMore := func(each Vote) bool {
+		return each.Confirmed.compare(candidate.Has) > 0 && all.cover(each.Host, existing)
+	}
+	return all.ProveWithoutFiles(host, existing) || all.cover(host, existing) && !slices.ContainsFunc(all, hasMore)
+}
+
+// ProveWithoutFiles reports whether the units that have run on prove host. No further vote can refute that.
+func (all Votes) ProveWithoutFiles(host string, existing []string) bool {
+	return slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return each.IsRestarted }).cover(host, existing)
+}
+
+// cover reports whether host has all that each unit of a majority may have confirmed.
+func (all Votes) cover(host string, existing []string) bool {
 	candidate, _ := all.of(host) // A missing vote fails the check below.
 	covered := all.CoveredBy(candidate)
 	if _, isCovered := covered.of(host); !isCovered {
@@ -113,7 +156,7 @@ func (all Votes) ProveOnceSynced(host string, existing []string) bool {
 			synced[i].Has = Position{each.Record.Joined.Number, endOfGeneration - 1}
 		}
 	}
-	return synced.Prove(host, existing)
+	return synced.cover(host, existing)
 }
 
 // Successor returns the most up-to-date unit that provably has every confirmed write.

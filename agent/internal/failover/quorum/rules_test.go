@@ -3,6 +3,8 @@ package quorum
 import (
 	"strings"
 	"testing"
+
+	"pod-agent/internal/failover/position"
 )
 
 // Unit removal is tested here because the exhaustive search in model_test.go does not cover it.
@@ -34,7 +36,7 @@ func TestHandoverNeedsVotesOfTargetAndMajority(t *testing.T) {
 	hosts := []string{"a", "b", "c"}
 	record := Record{Joined: Generation{2, "a", hosts}}
 	at := func(host string, offset int64) Vote {
-		return VoteOf(host, record, Progress{HasJoined: true, ReplID: "id", Offset: offset}, true)
+		return VoteOf(host, record, Progress{HasJoined: true, ReplID: "id", Offset: offset}, true, position.Claim{})
 	}
 	for name, each := range map[string]struct {
 		votes Votes
@@ -44,8 +46,8 @@ func TestHandoverNeedsVotesOfTargetAndMajority(t *testing.T) {
 		"the primary is silent":       {Votes{at("b", 70), at("c", 80)}, true},
 		"only the target answers":     {Votes{at("b", 70)}, false},
 		"the target is silent":        {Votes{at("a", 90), at("c", 80)}, false},
-		"the other voter restarted":   {Votes{at("b", 70), VoteOf("c", record, Progress{}, true)}, false},
-		"the other voter has no vote": {Votes{at("b", 70), VoteOf("c", Record{}, Progress{}, true)}, false},
+		"the other voter restarted":   {Votes{at("b", 70), VoteOf("c", record, Progress{}, true, position.Claim{})}, false},
+		"the other voter has no vote": {Votes{at("b", 70), VoteOf("c", Record{}, Progress{}, true, position.Claim{})}, false},
 	} {
 		if found := each.votes.ProveOnceSynced("b", hosts); found != each.want {
 			t.Errorf("%s: %t", name, found)
@@ -57,7 +59,7 @@ func TestLaterPromiseNeedsMajorityOfItsMembers(t *testing.T) {
 	before, after := []string{"a", "b", "c"}, []string{"a", "b", "c", "d", "e"}
 	joined := Record{Joined: Generation{1, "a", before}}
 	promised := Record{Joined: joined.Joined, Promised: []Generation{{2, "c", after}}}
-	if votes := (Votes{VoteOf("a", joined, Progress{}, true), VoteOf("b", promised, Progress{}, true)}); votes.Prove("a", after) {
+	if votes := (Votes{VoteOf("a", joined, Progress{}, true, position.Claim{}), VoteOf("b", promised, Progress{}, true, position.Claim{})}); votes.Prove("a", after) {
 		t.Error("two of five members prove the primary")
 	}
 }
@@ -75,7 +77,7 @@ func TestRecordRefusesEarlierGenerations(t *testing.T) {
 
 func TestReplicaBelowItsFloorHasNothing(t *testing.T) {
 	record := Record{Joined: Generation{1, "a", []string{"a", "b", "c"}}}
-	if vote := VoteOf("b", record, Progress{HasJoined: true, ReplID: "id", Floor: 9, Offset: 5}, true); vote.Has != (Position{}) {
+	if vote := VoteOf("b", record, Progress{HasJoined: true, ReplID: "id", Floor: 9, Offset: 5}, true, position.Claim{}); vote.Has != (Position{}) {
 		t.Errorf("it has %v", vote.Has)
 	}
 }

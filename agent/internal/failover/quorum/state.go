@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pod-agent/internal/failover/position"
 	"pod-agent/internal/topology"
 )
 
@@ -12,6 +13,13 @@ import (
 type Record struct {
 	Joined   Generation   // latest generation joined, as primary or replica; zero if none
 	Promised []Generation // elections after Joined in which the unit voted; holds only the latest election per member list
+	Exit     Exit         `json:",omitzero"`
+}
+
+// Exit is where a replica stood in its generation when its Redis exited cleanly. It holds until the unit joins again.
+type Exit struct {
+	ReplID    string
+	Confirmed int64
 }
 
 // IsBlank reports whether the unit is new or has lost its volume.
@@ -33,7 +41,7 @@ func (r Record) Promise(g Generation) (Record, error) {
 		return r, r.errLater()
 	}
 	others := slices.DeleteFunc(slices.Clone(r.Promised), func(each Generation) bool { return slices.Equal(each.Members, g.Members) })
-	return Record{Joined: r.Joined, Promised: append(others, g)}, nil
+	return Record{Joined: r.Joined, Promised: append(others, g), Exit: r.Exit}, nil
 }
 
 // Join returns the record of a unit that has accepted the elected primary of g. It fails if the unit knows of a newer generation.
@@ -85,19 +93,31 @@ func (p *Progress) Leave(info topology.Info) {
 	p.Offset, p.ReplID, p.HasLeft = info.Stream.Offset, info.Stream.ReplID, true
 }
 
+// ExitAt returns the Exit of a replica whose Redis has exited cleanly with the given data, or zero if that is not from its generation.
+func (p Progress) ExitAt(exact position.Data) Exit {
+	if !p.HasJoined || p.HasLeft || p.ReplID == "" || p.ReplID != exact.ReplID {
+		return Exit{}
+	}
+	return Exit{p.ReplID, max(p.Floor, exact.Offset)}
+}
+
 // VoteOf builds a unit's vote. isLoaded is true if Redis has loaded the data from its volume.
-func VoteOf(host string, r Record, p Progress, isLoaded bool) Vote {
+func VoteOf(host string, r Record, p Progress, isLoaded bool, own position.Claim) Vote {
 	number := r.Joined.Number
-	vote := Vote{Host: host, Record: r, Confirmed: Position{number, endOfGeneration}}
+	vote := Vote{Host: host, Record: r, Confirmed: Position{number, endOfGeneration}, IsRestarted: !p.HasJoined, IsLoaded: isLoaded, Copy: own}
+	hasExited := !p.HasJoined && r.Exit != Exit{}
 	if p.HasJoined {
 		vote.Confirmed.Offset = max(p.Floor, p.Offset)
+	} else if hasExited {
+		vote.Confirmed.Offset = r.Exit.Confirmed
 	}
 	switch {
 	case r.Joined.Primary == host && isLoaded:
 		// An elected primary keeps all its writes across a restart, because Redis appends each write to the AOF before it replies
-		// or replicates. If an AOF write fails, the agent deletes the election state, so this case does not match after the
-		// restart. See Unit.mayLackWrites.
+		// or replicates. Unit.mayLackWrites and Votes.WithComparedFiles find the exceptions.
 		vote.Has = Position{number, endOfGeneration}
+	case hasExited && isLoaded && own.Data.ReplID == r.Exit.ReplID && own.Data.Offset >= r.Exit.Confirmed:
+		vote.Has = vote.Confirmed
 	case p.HasJoined && p.ReplID != "" && p.Offset >= p.Floor:
 		vote.Has = Position{number, p.Offset}
 	}

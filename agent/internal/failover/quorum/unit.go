@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/position"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
@@ -20,6 +21,8 @@ import (
 // A unit is "blank" if it has no saved election state (Record), because it is new or has lost its volume. A primary is "open"
 // once it has won an election and created the ACL user that its replicas log in as. Without that user it is "closed".
 type Unit struct {
+	Position position.Keeper
+
 	lock       poll.Mutex
 	host       string
 	activation string // ID that changes each time failover-quorum is enabled; empty while it is off
@@ -89,10 +92,15 @@ func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 	return []string{loginSetting + " " + config.FencedUser}, nil
 }
 
-// NoteExit resets the process state after Redis has exited.
-func (u *Unit) NoteExit() {
+// NoteExit resets the process state after Redis has exited. isClean means that Redis has shut down without an error.
+func (u *Unit) NoteExit(isClean bool) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
+	exit := u.redis.progress.ExitAt(u.Position.NoteExit(isClean && !u.redis.hasFailedFsync))
+	if record := u.record; exit != (Exit{}) && record.Joined.Primary != u.host {
+		record.Exit = exit
+		errlog.Warn(u.store(record, nil), "quorum: the final offset of this replica cannot be stored")
+	}
 	if u.isUnstored || u.mayLackWrites(u.record) {
 		// Writes that were missing from the AOF are now lost, but the in-memory election state still claims that this unit has
 		// them. Clear that state, or the next vote would save it to the volume.
@@ -309,7 +317,7 @@ func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Respons
 			return Response{}, err
 		}
 	}
-	vote := VoteOf(c.Host, u.record, p.progress, isReady && p.isLoaded)
+	vote := VoteOf(c.Host, u.record, p.progress, isReady && p.isLoaded, u.Position.Claim(c.Host, &p.info, u.IsClosed()))
 	return Response{vote, p.id, isReady, p.progress.IsAttached, p.isOpen, u.status.Load()}, nil
 }
 

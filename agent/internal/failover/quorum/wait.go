@@ -27,13 +27,6 @@ type Status struct {
 
 func (f *Status) needsAttention() bool { return f != nil && (f.IsWaiting || len(f.Unadmitted) > 0) }
 
-func shortNames(hosts []string) (names []string) {
-	for _, host := range hosts {
-		names = append(names, config.ShortName(host))
-	}
-	return names
-}
-
 // awaitQuorum reports that this primary is waiting for votes, because it may lack writes that a majority acknowledged. If the
 // votes show that another unit has all those writes, awaitQuorum fails over to that unit.
 func (k *task) awaitQuorum(ctx context.Context, all responses) error {
@@ -182,7 +175,7 @@ func Electable(ctx context.Context, c *config.Cluster, targets []string) ([]stri
 		return found, nil
 	}
 	cause := "too few units have joined the current primary"
-	if silent := shortNames(all.votes().missing(existing)); len(silent) > 0 {
+	if silent := config.ShortNames(all.votes().missing(existing)); len(silent) > 0 {
 		cause = fmt.Sprintf("no answer from %s on port %d", strings.Join(silent, ", "), config.QuorumPort)
 	}
 	return nil, fmt.Errorf("failover-quorum could not confirm a new primary: %s", cause)

@@ -3,16 +3,18 @@ package quorum
 import (
 	"reflect"
 	"testing"
+
+	"pod-agent/internal/failover/position"
 )
 
 func TestCandidatesSayWhatEachUnitHasAndRisks(t *testing.T) {
 	hosts := []string{"a", "b", "c", "d"}
 	record := Record{Joined: Generation{2, "a", hosts}}
 	votes := Votes{
-		VoteOf("a", record, Progress{}, true),
-		VoteOf("b", record, Progress{HasJoined: true, ReplID: "id", Offset: 70}, true),
-		VoteOf("c", record, Progress{}, true),
-		VoteOf("d", Record{}, Progress{}, true),
+		VoteOf("a", record, Progress{}, true, position.Claim{}),
+		VoteOf("b", record, Progress{HasJoined: true, ReplID: "id", Offset: 70}, true, position.Claim{}),
+		VoteOf("c", record, Progress{}, true, position.Claim{}),
+		VoteOf("d", Record{}, Progress{}, true, position.Claim{}),
 	}
 	for i, want := range []Candidate{
 		{"a", 2, Everything, 0, []string{"d"}},

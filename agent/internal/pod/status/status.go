@@ -30,6 +30,8 @@ type Damage struct {
 	Total  int64  `json:"total"`
 	File   string `json:"file"`
 	Reason string `json:"reason"`
+
+	BetterCopies []string `json:"betterCopies,omitzero"` // the hosts that have more than a repair would leave
 }
 
 // Unreadable describes data in an unsupported RDB format.

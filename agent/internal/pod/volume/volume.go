@@ -29,6 +29,7 @@ type Volume struct {
 	Server       rdb.Server
 	Incompatible rdb.Origin // format and server version of the data, set only if this server cannot read it
 	damage       *damage    // nil if no damage was detected
+	betterCopies []string   // as last reported
 }
 
 // Data returns the kind of data that Redis would load.
@@ -44,6 +45,14 @@ func (v *Volume) Data() topology.Data {
 		return topology.Snapshot
 	}
 	return topology.NoData
+}
+
+// DamagedBytes returns how many bytes at the end of the data Redis cannot load.
+func (v *Volume) DamagedBytes() int64 {
+	if v.damage == nil {
+		return 0
+	}
+	return max(v.damage.bytes, 1)
 }
 
 // IsIncompatible reports whether DetectIncompatible has found data that this server cannot read.
@@ -162,6 +171,21 @@ func aofParts(kind partKind) (parts []string) {
 	return parts
 }
 
+// Extent identifies an AOF at one moment: between two rewrites, it only grows.
+type Extent struct {
+	Base  string // the name of its base file
+	Bytes int64  // of the files that Redis would load
+}
+
+// AOFExtent measures the AOF. The result is zero if it has no manifest or no base file.
+func AOFExtent() Extent {
+	base := aofParts(basePart)
+	if len(base) == 0 {
+		return Extent{}
+	}
+	return Extent{filepath.Base(base[0]), files.Size(append(base, aofParts(incrementalPart)...)...)}
+}
+
 // RemoveOutdatedFiles removes the AOF and RDB files. Call it only after MarkOutdated.
 func RemoveOutdatedFiles() { files.Discard(aofDir, legacyAOF, config.Snapshot) }
 
@@ -175,7 +199,7 @@ func RemoveStaleFiles() error {
 			return fmt.Errorf("the marker of outdated files cannot be removed: %w", err)
 		}
 	}
-	files.Discard(globAOFDir("temp-*")...)
+	files.Discard(config.Without(globAOFDir("temp-*"), config.PositionFile)...)
 	files.Discard(glob(config.DataDir + "temp-*")...)
 	return nil
 }

@@ -21,6 +21,7 @@ var readOnlyCommands = map[any][]any{
 	"INFO":     nil,
 	"PUBSUB":   nil,
 	"VOTE":     nil,
+	"POSITION": nil,
 	"ACL":      {"CAT", "GETUSER", "USERS"},
 	"CLIENT":   {"LIST"},
 	"CONFIG":   {"GET"},

@@ -35,7 +35,7 @@ func (s Server) WithClientName(name string) Server {
 	return s
 }
 
-// AgentAt returns a client for the pod agent on host, which listens only while failover-quorum is on.
+// AgentAt returns a client for the pod agent on host, which listens only with persistence and beside other units.
 func AgentAt(c *config.Cluster, host string) Server {
 	return Server{Host: host, kind: "agent", port: config.QuorumPort, cluster: c}
 }

@@ -55,6 +55,17 @@ func WriteDurablyWithDir(path, text string) error {
 	return WriteDurably(path, text)
 }
 
+// Overwrite writes over the start of a file, and fsyncs it. Unlike WriteDurably, it needs no free space and one fsync.
+func Overwrite(path string, content []byte) error {
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|syscall.O_DSYNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer CloseQuietly(file)
+	_, err = file.Write(content)
+	return err
+}
+
 // Save writes a stream to a file, fsyncs that, and returns its size.
 func Save(path string, content io.Reader) (int64, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)

@@ -15,28 +15,27 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// CutZeroTail removes the zeros at the end of the AOF. A power cut leaves them if the size of a file has reached the disk before
-// its data. Redis must not be running.
-func CutZeroTail() error { return cutZeroTail(aofParts(incrementalPart)) }
+// CutTornTail removes what a power cut can leave at the end of the AOF: an incomplete command or transaction, and zeros if the size
+// of a file has reached the disk before its data. Redis must not be running.
+func CutTornTail() error { return cutTornTail(aofParts(incrementalPart)) }
 
-// cutZeroTail takes the incremental files in their order. A rewrite begins a new file before the previous one is synced, so the
-// zeros can begin in any file that only empty ones follow.
-func cutZeroTail(paths []string) error {
+// cutTornTail takes the incremental files in their order. A rewrite begins a new file before the previous one is synced, so the
+// tail can begin in any file that only empty ones follow.
+func cutTornTail(paths []string) error {
 	for _, path := range slices.Backward(paths) {
-		if err := cutZeros(path); err != nil || files.Size(path) > 0 {
+		if err := cutFile(path); err != nil || files.Size(path) > 0 {
 			return err
 		}
 	}
 	return nil
 }
 
-// cutZeros truncates a file that has only commands and then zeros. Any other file stays as it is, such as an RDB file, whose
+// cutFile truncates a file that has only commands before such a tail. Any other file stays as it is, such as an RDB file, whose
 // checksum may end in zeros.
 //
-// The command or transaction that the zeros interrupt is removed with them. Redis would remove an incomplete command, but refuse
-// to start if an empty file follows. Unlike Valkey, it would also leave the MULTI before that command, and so take all later
-// writes for part of an incomplete transaction.
-func cutZeros(path string) error {
+// Redis would remove an incomplete command, but refuse to start if an empty file follows. Unlike Valkey, it would also leave the
+// MULTI before that command, and so take all later writes for part of an incomplete transaction.
+func cutFile(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
@@ -47,17 +46,17 @@ func cutZeros(path string) error {
 		return err
 	}
 	zerosAt, err := startOfZeros(file, info.Size())
-	if err != nil || zerosAt == info.Size() {
+	if err != nil {
 		return err
 	}
 	end, isIntact := endOfCommands(file, zerosAt)
-	if !isIntact {
+	if !isIntact || end == info.Size() {
 		return nil
 	}
 	if err := os.Truncate(path, end); err != nil {
 		return err
 	}
-	slog.Warn("guarded start: the zeros at the end of a file are cut off",
+	slog.Warn("guarded start: the incomplete end of a file is cut off",
 		"file", filepath.Base(path), "zeros", info.Size()-zerosAt, "before", info.Size(), "after", end)
 	// LastWrite goes by the time of the file.
 	return errlog.Join(os.Chtimes(path, time.Time{}, info.ModTime()), file.Sync())

@@ -20,7 +20,7 @@ const (
 
 var zeros = strings.Repeat("\x00", 100_000)
 
-// checkCut writes incremental files, cuts their zeros, and compares their contents and times.
+// checkCut writes incremental files, cuts their tails, and compares their contents and times.
 func checkCut(t *testing.T, name string, before, want []string) {
 	t.Helper()
 	written := time.Unix(1000, 5)
@@ -32,7 +32,7 @@ func checkCut(t *testing.T, name string, before, want []string) {
 		}
 		paths = append(paths, path)
 	}
-	if err := cutZeroTail(paths); err != nil {
+	if err := cutTornTail(paths); err != nil {
 		t.Fatal(err)
 	}
 	for i, path := range paths {
@@ -45,10 +45,11 @@ func checkCut(t *testing.T, name string, before, want []string) {
 	}
 }
 
-func TestZerosAreCutWithWhatTheyInterrupt(t *testing.T) {
+func TestIncompleteCommandIsCutWithItsTransactionAndZeros(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, last := range []string{setCommand, transaction, "#TS:1700000000\r\n"} {
 		for length := range len(last) {
+			checkCut(t, last[:length], []string{transaction + last[:length]}, []string{transaction})
 			checkCut(t, last[:length], []string{transaction + last[:length] + "\x00"}, []string{transaction})
 		}
 		checkCut(t, last, []string{last + zeros}, []string{last})
@@ -66,7 +67,6 @@ func TestZerosAreCutAcrossTheFilesOfARewrite(t *testing.T) {
 func TestOtherDamageIsNotCut(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
-		"no zeros":            setCommand + "*3\r\n",
 		"a command follows":   setCommand + zeros + setCommand,
 		"a hole before zeros": setCommand + "\x00x" + zeros,
 		"a corrupt length":    "*1\r\n$99999999999999\r\n" + setCommand + zeros,
@@ -83,7 +83,7 @@ func TestGigabyteOfZerosIsCutInLittleMemory(t *testing.T) {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	err := cutZeroTail([]string{path})
+	err := cutTornTail([]string{path})
 	runtime.ReadMemStats(&after)
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || used > 1<<20 || files.Size(path) != int64(len(setCommand)) {
 		t.Errorf("%d bytes are left, and %d were allocated (%v)", files.Size(path), used, err)
