@@ -36,7 +36,7 @@ class Faults(Exec):
 
         Args:
             graceful: send SIGTERM to all containers and run the ``stop`` hook, like ``kubectl
-                delete pod``. Otherwise kill everything, like a power failure.
+                delete pod``. Otherwise kill everything at once; the node keeps its page cache.
             grace_s: time between SIGTERM and SIGKILL; at most 2 s in a forced deletion. If
                 ``stop`` is interrupted, the new pod reruns it before ``start`` and skips
                 ``upgrade-charm``.
@@ -164,10 +164,33 @@ class Faults(Exec):
         """Wipe a volume, as if it had been replaced."""
         self._request("empty_disk", unit=unit, storage=storage)
 
+    def volume_path(self, unit: str, storage: str) -> str:
+        """Return a volume's directory for processes started by ``spawn``, even without a pod."""
+        return self._request("volume_path", unit=unit, storage=storage)
+
+    def snapshot_volume(self, unit: str, storage: str) -> str:
+        """Take a snapshot of a volume, and return its name.
+
+        A running pod is frozen meanwhile, so the snapshot has what a kill at that instant would
+        leave. A terminating pod is waited for.
+        """
+        return self._request("snapshot_volume", unit=unit, storage=storage)
+
+    def restore_volume(self, unit: str, storage: str, snapshot: str) -> None:
+        """Replace a volume's files with a snapshot, after ``kill_pod`` with ``hold_s``.
+
+        A terminating pod is waited for.
+
+        Raises:
+            LabError: the pod is up, or the snapshot does not exist.
+        """
+        self._request("restore_volume", unit=unit, storage=storage, snapshot=snapshot)
+
     def cut_power(self, units: Sequence[str], hold_s: float = 0.0) -> None:
         """Simulate a simultaneous power failure of the units' nodes.
 
-        Writes that have not reached the disk are lost. Requires the ``disks`` setting.
+        Writes that have not reached the disk are lost, and the next pods read a new boot ID.
+        Other units are spared, even on the same node. Requires the ``disks`` setting.
         """
         self._request("cut_power", units=list(units), hold_s=hold_s)
 

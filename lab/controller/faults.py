@@ -1,20 +1,23 @@
 """Request handlers for fault injection and access to pods."""
 
 import os
-import shutil
 import signal
 import subprocess
-from pathlib import Path
+import uuid
+from contextlib import nullcontext
 from typing import Any
 
+from lab import sandbox
 from lab.controller.requests import Requests
 from lab.model import ModelError
-from lab.pods import Disk, Pod
+from lab.pods import Disk, Pod, Volume
 from lab.pods.spec import PodError
 from lab.unit_agent import SYSTEM_PATH
 
 FILL_CHUNK = 1 << 20
 LEADERSHIP_GUARANTEE_S = 30.0
+TERMINATION_S = 45.0
+SNAPSHOTS = sandbox.RUN / "snapshots"
 
 
 class Faults(Requests):
@@ -161,16 +164,16 @@ class Faults(Requests):
             self.model.unit(unit).update_status_at = self.model.clock()
             self.model.touch()
 
-    def _storage_path(self, unit: str, storage: str) -> Path:
+    def _volume(self, unit: str, storage: str) -> Volume:
         name = self.model.unit(unit).name
         for found in self.model.storages.values():
             if found.unit == name and storage in (found.name, found.id):
-                return self.controller.volume(found).path
+                return self.controller.volume(found)
         raise ModelError(f"{unit} has no storage {storage}")
 
     def op_fill_disk(self, unit: str, storage: str) -> int:
         """Fill a volume completely and return the number of bytes written."""
-        path = self._storage_path(unit, storage)
+        path = self._volume(unit, storage).path
         if not self.model.settings.storage_mb:
             raise ModelError("fill-disk needs the setting storage_mb, before the unit is added")
         size = 0
@@ -186,13 +189,38 @@ class Faults(Requests):
 
     def op_empty_disk(self, unit: str, storage: str) -> None:
         """Wipe a volume, as if it had been replaced."""
-        for path in self._storage_path(unit, storage).iterdir():
-            if path.name == "lost+found":
-                continue
-            if path.is_dir() and not path.is_symlink():
-                shutil.rmtree(path)
-            else:
-                path.unlink()
+        self._volume(unit, storage).empty()
+
+    def op_volume_path(self, unit: str, storage: str) -> str:
+        """Return a volume's directory, valid inside the sandbox."""
+        return str(self._volume(unit, storage).path)
+
+    def op_snapshot_volume(self, unit: str, storage: str) -> str:
+        """Copy a volume at one instant, and return the name of the copy."""
+        volume, name = self._volume(unit, storage), uuid.uuid4().hex
+        SNAPSHOTS.mkdir(exist_ok=True)
+        with self.model.lock:
+            pod = self._pod_unless_deleted(unit)
+        with pod.paused() if pod else nullcontext():
+            volume.save(SNAPSHOTS / name)
+        return name
+
+    def op_restore_volume(self, unit: str, storage: str, snapshot: str) -> None:
+        """Replace the files of a volume that no pod uses with those of a snapshot."""
+        if snapshot not in (each.name for each in SNAPSHOTS.glob("*")):
+            raise ModelError(f"there is no snapshot {snapshot!r}")
+        # The lock keeps the next pod from being scheduled meanwhile.
+        with self.model.lock:
+            if self._pod_unless_deleted(unit):
+                raise ModelError(f"the pod of {unit} is up: kill it first, with a hold time")
+            self._volume(unit, storage).restore(SNAPSHOTS / snapshot)
+
+    def _pod_unless_deleted(self, unit: str) -> Pod | None:
+        """Return a unit's pod, after waiting for the end of a terminating one. Needs the lock."""
+        agent = self.controller.agent(unit)
+        if not self.model.seen.wait_for(lambda: agent.is_up or not agent.pod, TERMINATION_S):
+            raise ModelError(f"the pod of {unit} is still terminating")
+        return agent.pod
 
     def op_cut_power(self, units: list[str], hold_s: float) -> None:
         """Simulate a power failure: discard unflushed writes and kill the units' pods."""
@@ -206,9 +234,10 @@ class Faults(Requests):
             pod.cut()
         for disk in disks:
             disk.lose_power()
+        self.controller.cluster.nodes.reboot(units)
         for unit in units:
             self.controller.agent(unit).delete_pod(False, hold_s)
 
     def op_free_disk(self, unit: str, storage: str) -> None:
         """Delete the file written by ``fill_disk``."""
-        (self._storage_path(unit, storage) / ".filled").unlink(missing_ok=True)
+        (self._volume(unit, storage).path / ".filled").unlink(missing_ok=True)

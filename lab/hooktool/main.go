@@ -129,11 +129,16 @@ func becomeInit(args []string) {
 // finishRoot mounts /proc and calls pivot_root.
 //
 // /proc shows the PID namespace of the process that mounts it, so it must be mounted from inside
-// the container. The controller has set up all other mounts.
+// the container. The controller has set up all other mounts, and has written the node's boot ID
+// beside the root.
 func finishRoot() error {
 	flags := uintptr(syscall.MS_NOSUID | syscall.MS_NODEV | syscall.MS_NOEXEC)
 	if err := syscall.Mount("proc", "proc", "proc", flags, ""); err != nil {
 		return fmt.Errorf("mount /proc: %w", err)
+	}
+	const bootID = "proc/sys/kernel/random/boot_id"
+	if err := syscall.Mount("../boot_id", bootID, "", syscall.MS_BIND, ""); err != nil {
+		return fmt.Errorf("mount /%s: %w", bootID, err)
 	}
 	if err := syscall.PivotRoot(".", "."); err != nil {
 		return fmt.Errorf("pivot_root: %w", err)

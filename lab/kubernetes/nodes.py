@@ -1,6 +1,7 @@
 """The nodes of the cluster, and the scheduler that puts pods on them."""
 
-from collections import Counter
+import uuid
+from collections import Counter, defaultdict
 
 from lab.families import in_family
 from lab.kubernetes.objects import NAME_LABEL, Objects
@@ -13,11 +14,14 @@ _ZONES = 3
 
 
 class Nodes:
-    """Simulated nodes. A node is only a name and an address, and runs nothing."""
+    """Simulated nodes. A node is only a name, an address and a boot ID, and runs nothing."""
 
     def __init__(self, model: Model, objects: Objects) -> None:
         self._model = model
         self._objects = objects
+        self._boot_ids: dict[str, str] = defaultdict(lambda: str(uuid.uuid4()))
+        self._last_boots: dict[str, tuple[str, str]] = {}
+        """The node and the boot ID of each unit's latest pod."""
         self.apply_settings()
 
     @property
@@ -70,6 +74,26 @@ class Nodes:
                 spec = {"unschedulable": True} if cordoned else {}
                 self._objects.set_part("nodes", name, "spec", spec)
             self._model.touch()
+
+    def boot_id(self, unit: Unit) -> str:
+        """Return the boot ID for a unit's pod, which has just been scheduled."""
+        with self._model.lock:
+            node = self._objects.get("pods", unit.pod)["spec"]["nodeName"]
+            last_node, boot_id = self._last_boots.get(unit.name, ("", ""))
+            if node != last_node:
+                boot_id = self._boot_ids[node]
+                self._last_boots[unit.name] = node, boot_id
+            return boot_id
+
+    def reboot(self, units: list[str]) -> None:
+        """Give the units' nodes new boot IDs.
+
+        Other units on these nodes have not lost power, so they keep their ID until they move.
+        """
+        with self._model.lock:
+            for unit in set(units):
+                node, _ = self._last_boots.pop(unit, ("", ""))
+                self._boot_ids.pop(node, None)
 
     def why_unschedulable(self) -> str:
         """Return the scheduler's message for a pod that ``choose`` finds no node for."""

@@ -8,7 +8,8 @@ import socket
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import IO, Literal
@@ -327,6 +328,18 @@ class Pod:
     def thaw(self, container: str | None = None, pid: int | None = None) -> None:
         """Resume the processes stopped by ``freeze`` with the same arguments."""
         signal_all(self._targets(container, pid), signal.SIGCONT)
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """Freeze the pod during the block. Processes that were frozen before stay frozen."""
+        with self._lock:
+            frozen = {pid for pid in self._targets(None, None) if state(pid) == "T"}
+            try:
+                self.freeze()
+                yield
+            finally:
+                others = [pid for pid in self._targets(None, None) if pid not in frozen]
+                signal_all(others, signal.SIGCONT)
 
     def resize_memory(self, limit_mb: int) -> None:
         """Change the memory limit of the workload containers, and of their later restarts."""

@@ -13,6 +13,7 @@ from lab.pods.spec import PYTHON_BIN, PodError, PodSpec
 
 _DEVICES = ("null", "zero", "full", "random", "urandom", "tty")
 _HIDDEN = ("/proc", "/sys", "/dev", "/run", "/tmp", "/var/tmp", "/boot", "/snap")
+_BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 _KERNEL = ("proc", "sys", "dev")
 ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 _NAME_FILES = ("hosts", "hostname", "resolv.conf", "nsswitch.conf")
@@ -58,6 +59,9 @@ def make_root(
     texts = (names.hosts, names.hostname, names.resolv_conf, names.nsswitch_conf)
     for directory in _KERNEL:
         (top / directory).mkdir(exist_ok=True)
+    # lab-init binds this file into /proc, which only it can mount.
+    (base / "boot_id").write_text(f"{pod.boot_id}\n" if pod.boot_id else _BOOT_ID.read_text())
+    (base / "boot_id").chmod(0o444)
     (top / "etc").mkdir(exist_ok=True)
     for file, text in zip(_NAME_FILES, texts, strict=True):
         # Unlink first: the existing file may be a symlink.

@@ -69,6 +69,7 @@ class PodSpec:
         account: directory with the service account files, if any.
         memory_mb: memory limit per workload container; 0 for no limit.
         charm_uid: the user and group of hooks.
+        boot_id: the boot ID of the pod's node; empty for the host's.
     """
 
     name: str
@@ -84,6 +85,7 @@ class PodSpec:
     memory_mb: int = 0
     account: Path | None = None
     charm_uid: int = 0
+    boot_id: str = ""
 
     @property
     def unit_tag(self) -> str:
@@ -136,6 +138,34 @@ class Volume:
     def attach(self) -> None:
         """Prepare the volume for a new pod. A plain directory needs no preparation."""
 
+    def empty(self) -> None:
+        """Delete all files."""
+        for path in self.path.iterdir():
+            if path.name == "lost+found":
+                continue
+            if path.is_dir() and not path.is_symlink():
+                shutil.rmtree(path)
+            else:
+                path.unlink()
+
+    def save(self, snapshot: Path) -> None:
+        """Copy the files, with their owners, modes and times, to a new directory."""
+        self.attach()
+        self._run("cp", "-aT", str(self.path), str(snapshot))
+
+    def restore(self, snapshot: Path) -> None:
+        """Replace the files with those that ``save`` has copied, and flush them to the disk."""
+        self.attach()
+        self.empty()
+        self._run("cp", "-aT", str(snapshot), str(self.path))
+        self._run("sync", "--file-system", str(self.path))
+
+    @staticmethod
+    def _run(*command: str) -> None:
+        done = subprocess.run(command, capture_output=True, text=True)
+        if done.returncode:
+            raise OSError(f"{command[0]}: {done.stderr.strip()}")
+
 
 class Disk(Volume):
     """A volume on a loop device, for simulating power failures.
@@ -163,12 +193,6 @@ class Disk(Volume):
         self._run("mkfs.ext4", "-q", "-m", "0", str(self._image))
         self._has_power = False
         self.attach()
-
-    @staticmethod
-    def _run(*command: str) -> None:
-        done = subprocess.run(command, capture_output=True, text=True)
-        if done.returncode:
-            raise OSError(f"{command[0]}: {done.stderr.strip()}")
 
     def grow(self, size_mb: int) -> None:
         raise PodError("the lab does not grow a volume on a loop device")

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import time
+import uuid
 from pathlib import Path
 
 import pytest
@@ -374,6 +375,114 @@ def test_power_failure_keeps_only_synced_data(model: Model):
     assert "start" in recorder.settled("probe/0")
     read = ["sh", "-c", "cat /srv/data/kept*"]
     assert model.exec("probe/0", "one", read).stdout == "kept\n"
+
+
+@pytest.mark.long
+def test_power_failure_changes_boot_id_only_of_its_units(model: Model):
+    model.deploy(PROBE, units=2, settings={"disks": True})
+    model.wait_idle(IDLE_S)
+    before = boot_id(model, "probe/0")
+    assert boot_id(model, "probe/1") == before
+    recorder = Recorder(model)
+    model.cut_power(["probe/0"])
+    model.kill_pod("probe/1")
+    for unit in ("probe/0", "probe/1"):
+        recorder.started(unit)
+    after = boot_id(model, "probe/0")
+    assert after != before == boot_id(model, "probe/1")
+
+    recorder = Recorder(model)
+    model.kill_pod("probe/0")
+    recorder.started("probe/0")
+    assert boot_id(model, "probe/0") == after
+
+
+def test_boot_id_changes_with_the_node_but_not_with_a_restart(model: Model):
+    unit = "probe/0"
+    model.deploy(PROBE, units=2, settings={"nodes": 2})
+    model.wait_idle(IDLE_S)
+    first, second = boot_id(model, unit), boot_id(model, "probe/1")
+    assert first != second
+    recorder = Recorder(model)
+    model.oom(unit, "one")
+    wait_until(lambda: "one-pebble-ready" in recorder.settled(unit), "the new container", IDLE_S)
+    assert boot_id(model, unit) == first
+    for graceful in (False, True):
+        recorder = Recorder(model)
+        model.kill_pod(unit, graceful)
+        recorder.started(unit)
+        assert boot_id(model, unit) == first
+
+    sh(model, unit, "echo kept >/srv/data/file")
+    recorder = Recorder(model)
+    model.drain("node-0")
+    recorder.started(unit)
+    assert boot_id(model, unit) == second
+    assert model.exec(unit, "one", ["cat", "/srv/data/file"]).stdout == "kept\n"
+
+
+def boot_id(model: Model, unit: str) -> uuid.UUID:
+    """Return the boot ID, which must be the same in the charm's container and a workload's."""
+    read = ["cat", "/proc/sys/kernel/random/boot_id"]
+    (text,) = {model.exec(unit, container, read).stdout for container in ("charm", "one")}
+    return uuid.UUID(text.removesuffix("\n"))
+
+
+@pytest.mark.parametrize("disks", [False, pytest.param(True, marks=pytest.mark.long)])
+def test_volume_returns_to_snapshot_of_running_or_stopped_pod(model: Model, disks: bool):
+    unit = "probe/0"
+    model.deploy(PROBE, settings={"disks": disks})
+    model.wait_idle(IDLE_S)
+
+    def run(script: str) -> str:
+        done = model.exec(unit, "one", ["sh", "-ec", f"cd /srv/data; {script}"])
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def start_from(snapshot: str) -> None:
+        model.restore_volume(unit, "data", snapshot)
+        recorder = Recorder(model)
+        model.return_pod(unit)
+        recorder.started(unit)
+
+    run("mkdir a; echo old >a/file; chown 7:8 a/file; chmod 640 a/file")
+    running = model.snapshot_volume(unit, "data")
+    run("echo new >a/file; touch a/added")
+    with pytest.raises(LabError, match="is up"):
+        model.restore_volume(unit, "data", running)
+    model.kill_pod(unit, graceful=True, hold_s=3600)
+    stopped = model.snapshot_volume(unit, "data")
+    assert model.spawn(["test", "-f", f"{model.volume_path(unit, 'data')}/a/added"]).wait() == 0
+    with pytest.raises(LabError, match="no snapshot"):
+        model.restore_volume(unit, "data", "missing")
+    start_from(running)
+    assert run("ls a; cat a/file; stat -c '%u:%g %a' a/file").split() == [
+        "file",
+        "old",
+        "7:8",
+        "640",
+    ]
+
+    if disks:
+        model.cut_power([unit], hold_s=3600)
+    else:
+        model.kill_pod(unit, hold_s=3600)
+    start_from(stopped)
+    assert run("ls a; cat a/file").split() == ["added", "file", "new"]
+
+
+def test_snapshot_leaves_frozen_processes_frozen(shared: Model):
+    unit = "probe/0"
+    (pid,) = shared.pids(unit, "one", "pebble")
+    is_stopped = ["grep", "-q", "^State:.T", f"/proc/{pid}/status"]
+    shared.snapshot_volume(unit, "data")
+    assert shared.spawn(is_stopped).wait() == 1
+    shared.freeze(unit)
+    try:
+        shared.snapshot_volume(unit, "data")
+        assert shared.spawn(is_stopped).wait() == 0
+    finally:
+        shared.thaw(unit)
 
 
 def test_partition_affects_process_in_pod_network(shared: Model):

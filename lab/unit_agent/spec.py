@@ -52,4 +52,5 @@ def pod_spec(host: Host, unit: Unit) -> PodSpec:
         account=host.cluster.account_files(unit),
         memory_mb=model.settings.memory_mb,
         charm_uid=JUJU_UID if revision.meta.is_non_root else 0,
+        boot_id=host.cluster.nodes.boot_id(unit),
     )
