@@ -6,6 +6,9 @@
 ``make soak-quorum SEED=7`` runs for an hour at default options, and exits with 1 if a
 confirmed write is lost or the application does not recover unaided. ``OFF=1`` is the control run
 with ``failover-quorum=false``. It exits with 1 if no write is lost: the faults then prove nothing.
+
+One case may need an operator: the primary lost power, and another unit crashed. The run then uses
+``force-failover`` and reports that. It must still lose nothing.
 """
 
 import argparse
@@ -35,6 +38,8 @@ BUSY_TIMER_S = 18.0
 """How long Sentinel waits for a frozen pod before it fails over."""
 PERIOD_S = 0.02
 RECOVERY_LIMIT_S = 240.0
+UNAIDED_LIMIT_S = 60.0
+"""How long the application gets to recover by itself from a round that may need an operator."""
 
 _WEIGHTS = {
     "cut-link": 8,
@@ -54,6 +59,8 @@ _WITHOUT_RESTART = ("cut-link", "isolate", "freeze", "freeze-pod", "switchover")
 
 Only these are combined with a wiped volume, because a restart could then need manual recovery.
 """
+_CRASHES = ("kill-process", "lose-pod")
+_FORCING = "run force-failover for"
 _ONCE = ("scale", "empty", "refresh")
 _ALLOWED = Allowed(any_loss=True, split_brain=True)
 """Losses are judged over the whole run, because the control run must have some."""
@@ -64,7 +71,8 @@ def rounds(seed: int) -> Iterator[Round]:
     units = MIN_UNITS
     for number in itertools.count(1):
         rng = random.Random(f"{seed}/{number}")
-        faults = (_stale_replica_faults if rng.random() < 0.4 else _random_faults)(rng, units)
+        kinds = {_stale_replica_faults: 40, _random_faults: 35, _power_cut_faults: 25}
+        faults = rng.choices(list(kinds), list(kinds.values()))[0](rng, units)
         after = units
         if any(fault.verb == "scale" for fault in faults):
             after = MIN_UNITS if units > MIN_UNITS else rng.randint(units + 1, MAX_UNITS)
@@ -113,6 +121,37 @@ def _stale_replica_faults(rng: random.Random, units: int) -> list[Event]:
     return faults
 
 
+def _power_cut_faults(rng: random.Random, units: int) -> list[Event]:
+    """Return one unit's power cut: alone, beside another's crash, or behind a stale replica.
+
+    A power cut destroys one copy of the latest writes, so no fault here destroys another. A crash
+    and a stale replica never meet, because ``force-failover`` could then lose writes.
+    """
+    victim = 0 if rng.random() < 0.7 else rng.randrange(1, units)
+    others = [unit for unit in range(units) if unit != victim]
+    at_s = rng.uniform(0.5, 3.0)
+    faults = [_fault(at_s, "cut-power", victim, 0, None, rng.uniform(1.0, 12.0))]
+    beside = rng.choice(("nothing", "crash", "crash", "stale", "stale"))
+    if beside == "crash":
+        # A replica loses power first, or the primary's crash could have promoted it.
+        crash_s = max(0.0, at_s + rng.uniform(0.1 if victim else -MAX_DELAY_S, MAX_DELAY_S))
+        verb, unit = rng.choice(_CRASHES), rng.choice(others)
+        faults.append(_fault(crash_s, verb, unit, 0, None, rng.uniform(1.0, 12.0)))
+    elif beside == "stale":
+        stale = rng.choice([unit for unit in others if unit != 0])
+        verb, direction = rng.choice(("cut-link", "isolate")), rng.choice((None, "in"))
+        faults.append(_fault(0.0, verb, stale, 0, direction, at_s + rng.uniform(0.5, 3.0)))
+    return faults
+
+
+def unit_to_force(plan: Round) -> int | None:
+    """Return the rank of a unit that runs on, if the round may need an operator."""
+    crashed = {event.pick for event in plan.events if event.verb in _CRASHES}
+    if not (crashed and any(e.verb == "cut-power" and e.pick == 0 for e in plan.events)):
+        return None
+    return min(set(range(1, plan.units)) - crashed)
+
+
 def _next_weights(done: set[str], units: int) -> dict[str, float]:
     """Return the weights of the faults that may follow those in ``done``."""
     # Make scaling back to three units more likely, because two faults can then lose a write.
@@ -129,6 +168,8 @@ class Totals:
 
     rounds: int = 0
     faults: int = 0
+    power_cuts: int = 0
+    forced: int = 0
     confirmed: int = 0
     lost: int = 0
     losing_rounds: int = 0
@@ -162,6 +203,7 @@ class Confirmed(Profile):
         lost = trial.lost + trial.lost_hold
         totals.rounds += 1
         totals.faults += len(plan.events)
+        totals.power_cuts += sum("cut the power" in line for line in trial.story)
         totals.lost += lost
         totals.losing_rounds += bool(lost)
         totals.unrecovered += bool(trial.wrong)
@@ -181,6 +223,10 @@ class Confirmed(Profile):
             leaving = cluster.units().keys() - set(cluster.alive())
             return self.writers.silent() + [f"{unit} has not left" for unit in leaving]
 
+        if (rank := unit_to_force(plan)) is not None:
+            unaided = cluster.until_right(plan.units_after, unsettled, UNAIDED_LIMIT_S)
+            if unaided.since_s is None:
+                self._force_failover_if_asked(plan, injector, injector.ranked[rank])
         outcome = cluster.until_right(plan.units_after, unsettled, RECOVERY_LIMIT_S)
         if outcome.since_s is None:
             raise TrialError("; ".join(outcome.missing))
@@ -188,8 +234,16 @@ class Confirmed(Profile):
         self._totals.confirmed += confirmed - self._confirmed
         self._confirmed = confirmed
 
+    def _force_failover_if_asked(self, plan: Round, injector: Injector, unit: str) -> None:
+        statuses = "; ".join(self.cluster.not_active(plan.units_after))
+        if "force-failover" in statuses:
+            injector.log(f"{_FORCING} {unit}: {statuses}")
+            self._totals.forced += 1
+            self.cluster.run("force-failover", {"unit": unit, "confirm": True}, unit)
+
     def should_keep(self, trial: Trial) -> bool:
-        return bool(trial.wrong or trial.lost or trial.lost_hold)
+        is_forced = any(_FORCING in line for line in trial.story)
+        return bool(trial.wrong or trial.lost or trial.lost_hold or is_forced)
 
 
 def run(cluster: Cluster, seconds: float, seed: int, first: int, folder: Path) -> Totals:
@@ -220,13 +274,14 @@ def main() -> int:
     name = f"confirmed-{options.seed}-{'off' if options.off else 'on'}"
     folder = ROOT / "build" / "confirmed" / f"{time.strftime('%Y%m%d-%H%M%S')}-{name}"
     config = {"failover-quorum": False} if options.off else {}
-    cluster = Cluster(name, config=config)
+    cluster = Cluster(name, settings={"disks": True}, config=config)
     print(f"seed {options.seed}", flush=True)
     totals = run(cluster, options.seconds, options.seed, options.round, folder)
     print(
         f"{totals.rounds} rounds with {totals.faults} faults: {totals.lost} of {totals.confirmed} "
         f"confirmed writes lost, in {totals.losing_rounds} rounds; "
-        f"{totals.unrecovered} rounds without recovery"
+        f"{totals.unrecovered} rounds without recovery; "
+        f"{totals.power_cuts} power cuts, of which {totals.forced} needed force-failover"
     )
     return int(bool(totals.unrecovered) or bool(totals.lost) != options.off)
 

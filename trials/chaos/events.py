@@ -54,6 +54,9 @@ def inject(injector: Injector, event: Event, unit: str) -> None:
     elif verb == "lose-pod":
         injector.log(f"kill the pod of {unit}, for {seconds:.1f} s")
         model.kill_pod(unit, hold_s=seconds)
+    elif verb == "cut-power":
+        injector.log(f"cut the power of {unit}, for {seconds:.1f} s")
+        model.cut_power([unit], hold_s=seconds)
     elif verb == "empty":
         injector.wipe_volume(unit)
     elif verb == "kill-busy":
