@@ -18,7 +18,7 @@ _PATHS = {
     "backups": r"backup|pitr|restore|archiver",
     "upgrades": r"refresh|rollback|versions|image|charmhub|maintenance|drains|stranded|test_base",
     "failover": r"failover|test_failures|stalls|quorum|fault|mixed|agent|scal|dns"
-    r"|volume|aof|power|copy|copies|foreign",
+    r"|volume|aof|power|copy|copies|foreign|older_files",
     "operations": r"",
 }
 """A file belongs to the first group whose pattern is found in its path."""
