@@ -12,7 +12,7 @@ import constants as c
 from lab import Model
 from lab.waiting import wait_until_clear
 from tests.golden import unpack_previous
-from tests.lab.helpers import quorum, releases
+from tests.lab.helpers import outages, quorum, releases
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, Cluster, cli
 from trials import sides
 from trials.ca import CertificateAuthority
@@ -102,6 +102,32 @@ def test_failover_quorum_stays_in_effect_through_refresh_and_rollback(tmp_path: 
         for charm in (ROOT, released):
             refresh_under_writes(cluster, charm)
             quorum.wait_until_in_effect(cluster)
+
+
+@pytest.mark.parametrize("units", [2, 3])
+def test_all_pods_die_after_refresh_rollback_and_refresh_and_lose_nothing(
+    tmp_path: Path, units: int
+):
+    """The release keeps no position, so those of the first refresh are stale at the second."""
+    released = unpack_previous(tmp_path)
+    with Cluster("back-and-forth", tmp_path, charm=released) as cluster:
+        cluster.form(units)
+        cluster.model.trust(APP)
+        orders = outages.Orders(cluster)
+        for charm in (ROOT, released, ROOT):
+            if units > 2:
+                quorum.wait_until_in_effect(cluster)
+            orders.confirm(cluster.primary(), 1000, units - 1)
+            refresh_under_writes(cluster, charm)
+            assert orders.missing() == []
+
+        # The primary dies last, so it may have acknowledged writes that only its file has.
+        pods = (*cluster.replicas(), cluster.primary())
+        with cluster.restarting("redis", *pods):
+            outages.kill_pods(cluster, *pods)
+            outages.return_pods(cluster, *pods)
+        cluster.settle()
+        assert orders.missing() == []
 
 
 def test_standby_replicates_through_refresh_and_is_promoted(tmp_path: Path):
