@@ -248,6 +248,7 @@ EMPTY_PRIMARY_PERMIT = f"{LIVE_DIR}/may-start-empty"
 REPAIR_PERMIT = f"{LIVE_DIR}/may-repair"
 """Contains the number of bytes that the pod agent may truncate from a corrupt AOF."""
 SNAPSHOT = "dump.rdb"
+POSITION_FILE = f"{STORAGE_DIR}/appendonlydir/temp-position.json"
 DATABASES = 16
 """Redis's default number of databases."""
 OUTDATED = f"{STORAGE_DIR}/outdated"

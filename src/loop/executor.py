@@ -97,6 +97,8 @@ def _renew_sentinel(step: s.RenewSentinel, hook: Hook, state: ClusterState) -> N
 def _claim_volume(step: s.ClaimVolume, hook: Hook, state: ClusterState) -> None:
     if not step.keeps_data:
         hook.redis.drop_data()
+    # The operator's choice stands, even if another volume of that deployment is newer.
+    hook.redis.remove(c.POSITION_FILE)
     _write_sentinel_conf(step, hook, state)
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 import constants as c
+from tests.functional.helpers.pod_agent import wait_for_position
 from tests.functional.helpers.real_cluster import Node, wait_until
 
 CUT = "the incomplete end of a file is cut off"
@@ -22,6 +23,7 @@ HUGE_KEY = b"\xfe\x00\x0e\x06secret\x81" + (1 << 60).to_bytes(8)
 def write_and_kill(node: Node, *settings: str) -> Path:
     """Store a key, kill Redis, add settings for its next start; return the incremental file."""
     node.client().set("key", "value")
+    wait_for_position(node)
     node.kill("redis")
     node.clear_logs()
     append(node.host_path(c.REDIS_CONF), "".join(f"{line}\n" for line in settings).encode())
@@ -50,6 +52,16 @@ def test_torn_transaction_is_cut_and_later_writes_survive(node: Node, zeros: int
     start_with_key(node)
     assert node.client().get("later") == "1"
     assert node.log("redis").count(CUT) == 1
+
+
+@pytest.mark.extended
+def test_length_beyond_the_end_of_synced_data_is_damage(node: Node):
+    path = write_and_kill(node)
+    damaged = path.read_bytes().replace(b"$5\r\nvalue", b"$9\r\nvalue")
+    path.write_bytes(damaged)
+    node.start_redis()
+    wait_until(lambda: node.redis_status.damage, "the damage is reported")
+    assert path.read_bytes() == damaged
 
 
 @pytest.mark.extended

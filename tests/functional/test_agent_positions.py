@@ -17,6 +17,7 @@ from tests.functional.helpers.pod_agent import (
     is_writable_primary,
     stop_redis,
     wait_for_log,
+    wait_for_position,
 )
 from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
 from trials.clients.raw import Server
@@ -30,7 +31,7 @@ def aof_folder(node: Node) -> Path:
 
 
 def position_file(node: Node) -> Path:
-    return aof_folder(node) / "temp-position.json"
+    return node.host_path(c.POSITION_FILE)
 
 
 def push(primary: Node, count: int) -> None:
@@ -43,14 +44,12 @@ def push(primary: Node, count: int) -> None:
 
 def wait_for_positions(primary: Node, replica: Node) -> None:
     """Wait until the replica has stored the position of the primary that includes all writes."""
-
-    def is_stored() -> bool:
-        own, seen = (json.loads(position_file(each).read_text()) for each in (primary, replica))
-        is_last = own["AOF"]["Bytes"] == primary.client().info()["aof_current_size"]
-        return is_last and seen["Data"].get("Stamp") == own["Stamp"]
-
-    wait_until(lambda: all(position_file(n).exists() for n in (primary, replica)), "both store")
-    wait_until(is_stored, "the replica has heard of the last write")
+    wait_until(
+        lambda: (
+            wait_for_position(replica)["Data"].get("Stamp") == wait_for_position(primary)["Stamp"]
+        ),
+        "the replica has heard of the last write",
+    )
 
 
 @pytest.fixture

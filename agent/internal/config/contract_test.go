@@ -15,6 +15,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"CONFIG_DIR":              path.Clean(Dir),
 		"LIVE_DIR":                path.Clean(LiveDir),
 		"STORAGE_DIR":             path.Clean(DataDir),
+		"POSITION_FILE":           PositionFile,
 		"CLUSTER_JSON":            ClusterJSON,
 		"REDIS_CONF":              RedisConf,
 		"SENTINEL_BASE":           SentinelBase,

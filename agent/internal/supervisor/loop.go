@@ -37,6 +37,7 @@ type loop struct {
 
 	volume         volume.Volume
 	failedLoads    int            // exits in a row while Redis was loading the volume
+	hasWholeTail   bool           // the AOF is known to end with a complete command
 	reserve        volume.Reserve // used only within the query of the space
 	storedEpoch    config.StandbyEpoch
 	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write

@@ -35,7 +35,9 @@ func (l *loop) examineVolume(crashed *process) (err error) {
 	if err := volume.ExposeLostManifest(); err != nil {
 		return fmt.Errorf("the append-only file has no manifest: %w", err)
 	}
-	errlog.Warn(volume.CutTornTail(), "guarded start: the incomplete end of the append-only file cannot be cut off")
+	l.voter.Position.Examine(0)
+	l.hasWholeTail, err = volume.CutTornTail(l.voter.Position.Synced())
+	errlog.Warn(err, "guarded start: the incomplete end of the append-only file cannot be cut off")
 	l.storedEpoch, err = volume.StandbyEpoch()
 	errlog.Warn(err, "term: it cannot be read from the volume")
 	l.volume = volume.Volume{Server: rdb.Server(l.cluster.Server)}
@@ -169,7 +171,8 @@ func (l *loop) writeConf(a control.Action) error {
 	case topology.Snapshot:
 		lines = append(lines, "appendonly no")
 	case topology.AOF:
-		lines = append(lines, "appendonly yes")
+		// Redis takes a corrupt length for an incomplete last command, and would truncate all that follows it.
+		lines = append(lines, "appendonly yes", "aof-load-truncated "+yesOrNo[!l.hasWholeTail])
 	case topology.NoData:
 		if !c.Persists() {
 			if err := volume.MarkOutdated(); err != nil {

@@ -111,6 +111,19 @@ def wait_for_aof(node: Node) -> None:
     wait_until(lambda: node.redis.view().is_aof_complete, f"the AOF of {node.host} is complete")
 
 
+def wait_for_position(node: Node) -> dict[str, Any]:
+    """Wait until the position beside the AOF includes all writes, and return it."""
+    path = node.host_path(c.POSITION_FILE)
+
+    def is_stored() -> bool:
+        text = path.read_text() if path.exists() else ""
+        size = node.client().info()["aof_current_size"]
+        return bool(text) and json.loads(text)["AOF"]["Bytes"] == size
+
+    wait_until(is_stored, f"{node.host} has stored its position")
+    return json.loads(path.read_text())
+
+
 def wait_for_no_replicas(primary: Node) -> None:
     """Wait until a primary and its pod agent have noticed that no replica is connected."""
     wait_until(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")

@@ -117,7 +117,7 @@ type Memory struct {
 	reportedDown   stopwatch // Redis is not running, and a Sentinel reports it down as the primary
 	alone          stopwatch // Redis is not running, and no other Sentinel answers
 	unsure         stopwatch // Redis is not running, and a silent Sentinel may have promoted it
-	uncompared     stopwatch // Redis is not running, and Comparison.IsIncomplete
+	uncompared     stopwatch // Redis is not running, and waits for a unit that is starting
 	primary        primaryMemory
 	replica        replicaMemory
 	stall          stallMemory

@@ -16,7 +16,7 @@ const sentinelRetry = 8 * time.Second
 // copyWait is how long a single unit without persistence waits for joining or silent departing units, which may have the data.
 const copyWait = time.Minute
 
-// comparisonWait is how long a primary waits for the position of a unit that is starting or stalled.
+// comparisonWait is how long a primary waits for a unit that is starting or stalled.
 const comparisonWait = 10 * time.Second
 
 // start chooses the role of a Redis that is not running. Normally it becomes the primary only if it has its data and a majority
@@ -41,7 +41,9 @@ func (t *tick) start() {
 	t.Memory.reportedDown.measure(isDown, t.now)
 	mayBePromoted := t.lacksSentinel(peers) && isYielding(peers.RedisAt(primary), c.Host)
 	mayBeMistaken := (data == topology.NoData || peers.RedisAt(primary).IsFenced()) && mayChooseFormerProcess(c.Host, sentinels)
-	uncomparedFor := t.Memory.uncompared.measure(t.Volume.Comparison.IsIncomplete, t.now)
+	compared := t.Volume.Comparison
+	isStarting := func(host string) bool { return peers.RedisAt(host).Reply == topology.Refused }
+	waitsForUnit := t.Memory.uncompared.measure(compared.IsIncomplete || slices.ContainsFunc(compared.Ahead, isStarting), t.now) < comparisonWait
 	unsureFor := t.Memory.unsure.measure(mayBePromoted || mayBeMistaken, t.now)
 
 	switch {
@@ -62,9 +64,12 @@ func (t *tick) start() {
 		t.waitToStart("no majority of the Sentinels names a primary")
 	case IsBeingReplaced(c.Host, sentinels):
 		t.waitToStart("a failover from this node is under way")
-	case len(t.Volume.Comparison.Ahead) > 0:
-		t.yieldToNewerCopy(peers, isDown)
-	case t.Volume.Comparison.IsIncomplete && uncomparedFor < comparisonWait:
+	case len(compared.Ahead) > 0:
+		t.waitToStart("the file of this node may lack writes of " + strings.Join(config.ShortNames(compared.Ahead), ", "))
+		// A unit whose own file is damaged never starts.
+		isOut := func(host string) bool { return isStarting(host) && !waitsForUnit }
+		t.yieldToNewerCopy(slices.DeleteFunc(slices.Clone(compared.Ahead), isOut), peers, isDown)
+	case compared.IsIncomplete && waitsForUnit:
 		t.waitToStart("another unit has not told how far its data goes")
 	case data == topology.AOF || data == topology.Snapshot:
 		t.startWithData(peers, isDown)
@@ -137,10 +142,8 @@ func (t *tick) reasonToYield() string {
 	return ""
 }
 
-// yieldToNewerCopy decides for a unit that the Sentinels name as the primary, although another has writes that its file may lack.
-func (t *tick) yieldToNewerCopy(peers *topology.Survey, isDown bool) {
-	ahead := t.Volume.Comparison.Ahead
-	t.waitToStart("the file of this node may lack writes of " + strings.Join(config.ShortNames(ahead), ", "))
+// yieldToNewerCopy decides for a unit that the Sentinels name as the primary, although others have writes that its file may lack.
+func (t *tick) yieldToNewerCopy(ahead []string, peers *topology.Survey, isDown bool) {
 	if best := t.bestToOffer(ahead, peers, func(*topology.Redis) bool { return true }); best != "" {
 		t.offer(best, peers, "guarded start: a replica with newer data is made eligible")
 	}

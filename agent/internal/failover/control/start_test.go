@@ -213,3 +213,22 @@ func describe(action Action) string {
 	}
 	return string(action.Kind)
 }
+
+func TestOutrankedPrimaryWaitsOnlyBrieflyForAUnitThatDoesNotStart(t *testing.T) {
+	var memory Memory
+	for _, waited := range []time.Duration{0, comparisonWait} {
+		now := time.Unix(1e9, 0).Add(waited)
+		peers := &topology.Survey{Began: now, Ended: now, Redis: []topology.Redis{
+			{Host: b, Reply: topology.Replied, Role: topology.RoleReplica, HasKeys: true}, {Host: c, Reply: topology.Refused},
+		}}
+		for _, host := range []string{a, b, c} {
+			peers.Sentinels = append(peers.Sentinels, reports(host, a, withReplica(b, 0)))
+		}
+		volume := Volume{Data: topology.Damaged, Comparison: Comparison{Ahead: []string{b, c}}}
+		d := Decide(&Snapshot{Cluster: &config.Cluster{Host: a, Peers: []string{a, b, c}}, Volume: volume, Peers: peers}, memory, now)
+		isOffer := func(each Action) bool { return each.Kind == OfferReplica && each.Host == b }
+		if memory = d.Memory; slices.ContainsFunc(d.Actions, isOffer) != (waited > 0) {
+			t.Errorf("after %s: %v", waited, d.Actions)
+		}
+	}
+}

@@ -76,6 +76,9 @@ func (k *Keeper) examine(damagedBytes int64) {
 	})
 }
 
+// Synced returns the extent of the AOF that is known to have been on the disk, or zero.
+func (k *Keeper) Synced() volume.Extent { return k.current().stored.AOF }
+
 // Claim returns what this unit can show. info is a recent reply of its Redis, or zero.
 func (k *Keeper) Claim(host string, info *topology.Info, isClosed bool) Claim {
 	s := k.current()
@@ -141,9 +144,10 @@ func (k *Keeper) Store(ctx context.Context, c *config.Cluster, sample Sample) {
 		k.disk.Lock()
 		defer k.disk.Unlock()
 		s, next := k.current(), sample.position(Local.Boot())
-		next.Data.WrittenTo, next.Data.Needs = 0, 0
-		isSame := s.isCurrent && next.AOF == s.stored.AOF && next.Data.ReplID == s.stored.Data.ReplID && next.Data.Stamp == s.stored.Data.Stamp
-		if s.run == sample.run && !isSame && k.store(next) {
+		next.Data.WrittenTo, next.Data.Needs, next.Data.IdleBytes, next.IsDurable = 0, 0, 0, c.Persistence == config.Durable
+		same := next
+		same.Stamp, same.Data.Offset = s.stored.Stamp, s.stored.Data.Offset // Without a write, a higher offset is no news.
+		if s.run == sample.run && !(s.isCurrent && same == s.stored) && k.store(next) {
 			k.change(func(s *state) { s.isCurrent, s.storedSize = true, sample.stream.size })
 		}
 	})
@@ -152,8 +156,7 @@ func (k *Keeper) Store(ctx context.Context, c *config.Cluster, sample Sample) {
 // consult asks the primary for its position, and returns the stream of the sample with that knowledge.
 func (k *Keeper) consult(ctx context.Context, c *config.Cluster, sample Sample) stream {
 	primary, err := Ask(ctx, c, sample.stream.Source)
-	// The control loop logs an unreachable primary, and the charm reports a closed port.
-	node.RecordErrorReply(&k.failures, err, "position: the primary does not tell its own")
+	k.failures.Record(err, "position: the primary does not tell its own")
 	heard := sample.stream.hear(primary)
 	k.change(func(s *state) {
 		if now := s.stream; s.run == sample.run && now.isLive && now.ReplID == heard.ReplID {

@@ -4,7 +4,11 @@
 // position.go and stream.go do no I/O.
 package position
 
-import "pod-agent/internal/pod/volume"
+import (
+	"slices"
+
+	"pod-agent/internal/pod/volume"
+)
 
 // selectBytes exceeds the length of a SELECT, which Redis adds to each new file. An AOF has no other bytes that the replication
 // stream lacks.
@@ -16,6 +20,7 @@ type Position struct {
 	AOF       volume.Extent // at Data.Offset
 	Stamp     int64         // grows with each position that has other data
 	IsPrimary bool
+	IsDurable bool   // Redis fsyncs each write before it replicates it
 	Boot      string // the kernel that may hold later writes in its cache; empty after a clean exit
 }
 
@@ -29,10 +34,10 @@ type Data struct {
 	Source   string `json:",omitzero"` // the primary
 	Stamp    int64  `json:",omitzero"` // the latest position of that primary whose writes the unit has
 
-	// Only a unit that has run on, or has exited cleanly, knows these two. They leave out what is no write, such as Sentinel's
-	// messages.
+	// Only a unit that has run on, or has exited cleanly, knows these. They leave out what is no write, such as Sentinel's messages.
 	WrittenTo int64 `json:",omitzero"` // it has no write beyond this offset
 	Needs     int64 `json:",omitzero"` // the File.Reach of a file that has all its writes is at least this
+	IdleBytes int64 `json:",omitzero"` // of the stream, between the position of Stamp and the next write
 }
 
 // Trust says what a file holds beyond its position.
@@ -40,7 +45,7 @@ type Trust string
 
 const (
 	Whole    Trust = "whole"    // all writes of its history, since its primary has exited cleanly
-	Cached   Trust = "cached"   // all that Redis wrote, since the kernel has run on, unless the volume is a snapshot
+	Cached   Trust = "cached"   // all that Redis wrote, since no cache was lost, unless the volume is a snapshot
 	Unsynced Trust = "unsynced" // any part of the later writes
 	Short    Trust = "short"    // less than it did: it is damaged or truncated
 )
@@ -79,14 +84,21 @@ func (c Claim) Outranks(other Claim) bool {
 	case f.Trust == Cached:
 		return isSource && d.Needs > f.Reach
 	case f.Trust == Unsynced:
+		if isSource && d.Stamp == f.Stamp && d.WrittenTo > f.Offset {
+			d.WrittenTo -= d.IdleBytes // Reach lacks them too.
+		}
 		return d.WrittenTo > max(f.Offset, f.Reach-selectBytes)
 	}
 	return false
 }
 
-// Replaces reports whether this unit has all that another has ever written as the primary.
-func (c Claim) Replaces(other Claim) bool {
-	return other.File.IsLast && c.Data.Source == other.Host && c.Data.Stamp == other.File.Stamp
+// Replaces reports whether this unit has all that the damaged file of its primary held. all are the claims of all units.
+func (c Claim) Replaces(primary Claim, all []Claim) bool {
+	f := primary.File
+	isLater := func(each Claim) bool {
+		return each.Data.Source == primary.Host && (each.Data.Stamp > f.Stamp || each.Data.Needs > f.Offset)
+	}
+	return f.Trust == Short && f.IsLast && c.Data.Source == primary.Host && c.Data.Stamp == f.Stamp && !slices.ContainsFunc(all, isLater)
 }
 
 // claim compares a position with the AOF as it is now, of which the last damagedBytes cannot be loaded.
@@ -95,7 +107,7 @@ func (p Position) claim(now volume.Extent, damagedBytes int64, boot string) (Fil
 	switch {
 	case p.Boot == "" && p.IsPrimary:
 		f.Trust = Whole
-	case p.Boot == boot:
+	case p.Boot == boot, p.IsDurable && p.IsPrimary:
 		f.Trust = Cached
 	}
 	f.IsLast = f.Trust != Unsynced && now == p.AOF

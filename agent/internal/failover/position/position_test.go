@@ -21,6 +21,9 @@ func primaryAt(p Position, bytes, damagedBytes int64, boot string) (claim Claim)
 func TestReplicaOutranksOnlyAFileThatMayLackItsWrites(t *testing.T) {
 	exited := stored
 	exited.Boot = ""
+	durable := stored
+	durable.IsDurable = true
+	woken := Data{ReplID: "x", Offset: 901_100, Source: "primary", Stamp: 7, WrittenTo: 901_100, IdleBytes: 900_000}
 	// It has 300 bytes of writes after that position, and 200 of Sentinel.
 	running := Data{ReplID: "x", Offset: 1500, Source: "primary", Stamp: 7, WrittenTo: 1500, Needs: 1300 - selectBytes}
 	crashed := Data{ReplID: "x", Offset: 1500, Source: "primary", Stamp: 7}
@@ -35,6 +38,9 @@ func TestReplicaOutranksOnlyAFileThatMayLackItsWrites(t *testing.T) {
 		"a power cut":                         {primaryAt(stored, 5100, 0, "boot 2"), running, true},
 		"a power cut that may have kept all":  {primaryAt(stored, 5300, 0, "boot 2"), running, true},
 		"a power cut beside a lagging one":    {primaryAt(stored, 5600, 0, "boot 2"), running, false},
+		"a power cut after an idle hour":      {primaryAt(stored, 9000, 0, "boot 2"), woken, false},
+		"the same, and it has lost the write": {primaryAt(stored, 5000, 0, "boot 2"), woken, true},
+		"a power cut with an fsync for each":  {primaryAt(durable, 5300, 0, "boot 2"), running, false},
 		"a power cut without writes":          {primaryAt(stored, 5000, 0, "boot 2"), idle, false},
 		"a power cut of both":                 {primaryAt(stored, 5100, 0, "boot 2"), crashed, false},
 		"a recent snapshot":                   {primaryAt(stored, 5100, 0, thisBoot), running, true},
@@ -71,7 +77,7 @@ func TestSentinelsMessagesAreNoWrites(t *testing.T) {
 		t.Errorf("while idle: %+v", s)
 	}
 	s = s.after(replicaInfo(50_100, 800), true)
-	if s.isSettled || s.WrittenTo != 50_100 || s.Needs != 1100-selectBytes {
+	if s.isSettled || s.WrittenTo != 50_100 || s.IdleBytes != 49_000 || s.Needs != 1100-selectBytes {
 		t.Errorf("after a write: %+v", s)
 	}
 }

@@ -63,6 +63,9 @@ func (s stream) advance(offset int64, info *topology.Info) stream {
 	if now := sizeOf(info); now != s.size || !info.AOFEnabled {
 		s.size, s.WrittenTo, s.isSettled = now, offset, false
 	}
+	if s.isSettled {
+		s.IdleBytes = offset - s.WrittenTo
+	}
 	if grown, isKnown := s.size.since(s.anchorSize); isKnown && s.anchor > 0 {
 		s.Needs = s.anchor + grown - selectBytes
 	}
@@ -76,6 +79,7 @@ func (s stream) hear(primary Claim) stream {
 	if primary.Host != s.Source || primary.Data.ReplID != s.ReplID || f.ReplID != s.ReplID && f.ReplID != s.FormerID || f.Trust != Cached {
 		return s
 	}
+	heard := s.Stamp
 	if s.awaited.Offset <= s.Offset {
 		s.Stamp, s.awaited = max(s.Stamp, s.awaited.Stamp), f
 	}
@@ -87,6 +91,8 @@ func (s stream) hear(primary Claim) stream {
 			s.WrittenTo, s.isSettled = min(s.WrittenTo, f.Offset), f.ReplID == s.ReplID
 		}
 	}
-	s.Needs = s.anchor - selectBytes
+	if s.Needs = s.anchor - selectBytes; s.Stamp != heard {
+		s.IdleBytes = 0
+	}
 	return s
 }

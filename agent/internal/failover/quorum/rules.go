@@ -91,7 +91,10 @@ func (all Votes) IsMajority(members, existing []string) bool {
 
 // WithComparedFiles returns the votes as they count once the file of each restarted primary is compared with the other copies.
 func (all Votes) WithComparedFiles() Votes {
-	compared := slices.Clone(all)
+	compared, claims := slices.Clone(all), make([]position.Claim, len(all))
+	for i, each := range all {
+		claims[i] = each.Copy
+	}
 	for i, primary := range all {
 		// An operator's choice is a generation of one member, and stands.
 		if g := primary.Record.Joined; !primary.IsRestarted || g.Primary != primary.Host || len(g.Members) == 1 {
@@ -101,7 +104,8 @@ func (all Votes) WithComparedFiles() Votes {
 			if other.Copy.Outranks(primary.Copy) {
 				compared[i].Has = Position{}
 			}
-			if number := primary.Record.Joined.Number; other.IsLoaded && other.Record.Joined.Number == number && other.Copy.Replaces(primary.Copy) {
+			number := primary.Record.Joined.Number
+			if other.IsLoaded && other.Record.Joined.Number == number && other.Copy.Replaces(primary.Copy, claims) {
 				compared[j].Has = Position{number, endOfGeneration}
 			}
 		}

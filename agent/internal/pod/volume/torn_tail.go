@@ -17,17 +17,32 @@ import (
 
 // CutTornTail removes what a power cut can leave at the end of the AOF: an incomplete command or transaction, and zeros if the size
 // of a file has reached the disk before its data. Redis must not be running.
-func CutTornTail() error { return cutTornTail(aofParts(incrementalPart)) }
+//
+// synced is an extent that was on the disk, or zero. Only what follows it can be torn; without one, only zeros show that it is.
+// isWhole means that the AOF is then known to end with a complete command, so that any other end is damage.
+func CutTornTail(synced Extent) (isWhole bool, err error) {
+	now, unsynced := AOFExtent(), int64(unknown)
+	if synced.Base != "" && synced.Base == now.Base && synced.Bytes <= now.Bytes {
+		unsynced = now.Bytes - synced.Bytes
+	}
+	return cutTornTail(aofParts(incrementalPart), unsynced)
+}
+
+const unknown = -1
 
 // cutTornTail takes the incremental files in their order. A rewrite begins a new file before the previous one is synced, so the
 // tail can begin in any file that only empty ones follow.
-func cutTornTail(paths []string) error {
+func cutTornTail(paths []string, unsynced int64) (isWhole bool, err error) {
 	for _, path := range slices.Backward(paths) {
-		if err := cutFile(path); err != nil || files.Size(path) > 0 {
-			return err
+		size, from := files.Size(path), int64(unknown)
+		if unsynced != unknown {
+			from, unsynced = max(0, size-unsynced), max(0, unsynced-size)
+		}
+		if isWhole, err = cutFile(path, from); err != nil || files.Size(path) > 0 {
+			break
 		}
 	}
-	return nil
+	return isWhole, err
 }
 
 // cutFile truncates a file that has only commands before such a tail. Any other file stays as it is, such as an RDB file, whose
@@ -35,31 +50,33 @@ func cutTornTail(paths []string) error {
 //
 // Redis would remove an incomplete command, but refuse to start if an empty file follows. Unlike Valkey, it would also leave the
 // MULTI before that command, and so take all later writes for part of an incomplete transaction.
-func cutFile(path string) error {
+func cutFile(path string, from int64) (isWhole bool, err error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer files.CloseQuietly(file)
 	info, err := file.Stat()
 	if err != nil {
-		return err
+		return false, err
 	}
 	zerosAt, err := startOfZeros(file, info.Size())
-	if err != nil {
-		return err
+	if err != nil || from == unknown && zerosAt == info.Size() {
+		return false, err
+	} else if from == unknown || zerosAt < from {
+		from = 0
 	}
-	end, isIntact := endOfCommands(file, zerosAt)
-	if !isIntact || end == info.Size() {
-		return nil
+	end, isIntact := endOfCommands(io.NewSectionReader(file, from, zerosAt-from), zerosAt-from)
+	if end += from; !isIntact || end == info.Size() {
+		return isIntact, nil
 	}
 	if err := os.Truncate(path, end); err != nil {
-		return err
+		return false, err
 	}
 	slog.Warn("guarded start: the incomplete end of a file is cut off",
 		"file", filepath.Base(path), "zeros", info.Size()-zerosAt, "before", info.Size(), "after", end)
 	// LastWrite goes by the time of the file.
-	return errlog.Join(os.Chtimes(path, time.Time{}, info.ModTime()), file.Sync())
+	return true, errlog.Join(os.Chtimes(path, time.Time{}, info.ModTime()), file.Sync())
 }
 
 // startOfZeros returns the offset after the last byte that is not zero.

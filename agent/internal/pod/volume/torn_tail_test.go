@@ -23,6 +23,12 @@ var zeros = strings.Repeat("\x00", 100_000)
 // checkCut writes incremental files, cuts their tails, and compares their contents and times.
 func checkCut(t *testing.T, name string, before, want []string) {
 	t.Helper()
+	checkCutOfLast(t, name, int64(len(strings.Join(before, ""))), before, want)
+}
+
+// checkCutOfLast is checkCut for files of which only the last bytes may not have been synced.
+func checkCutOfLast(t *testing.T, name string, unsynced int64, before, want []string) {
+	t.Helper()
 	written := time.Unix(1000, 5)
 	var paths []string
 	for i, text := range before {
@@ -32,7 +38,7 @@ func checkCut(t *testing.T, name string, before, want []string) {
 		}
 		paths = append(paths, path)
 	}
-	if err := cutTornTail(paths); err != nil {
+	if _, err := cutTornTail(paths, unsynced); err != nil {
 		t.Fatal(err)
 	}
 	for i, path := range paths {
@@ -76,6 +82,17 @@ func TestOtherDamageIsNotCut(t *testing.T) {
 	}
 }
 
+func TestSyncedCommandsAreNeverTakenForATornTail(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"a damaged EXEC":     strings.Replace(transaction, "EXEC", "EXEB", 1) + setCommand,
+		"too large a length": strings.Replace(setCommand, "$2", "$900", 1) + setCommand,
+	} {
+		checkCutOfLast(t, name, 2, []string{text + "*3"}, []string{text})
+		checkCutOfLast(t, name+", without a position", unknown, []string{text}, []string{text})
+	}
+}
+
 func TestGigabyteOfZerosIsCutInLittleMemory(t *testing.T) {
 	path := t.TempDir() + "/1.incr.aof"
 	if err := errors.Join(os.WriteFile(path, []byte(setCommand), 0o600), os.Truncate(path, 1<<30)); err != nil {
@@ -83,7 +100,7 @@ func TestGigabyteOfZerosIsCutInLittleMemory(t *testing.T) {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	err := cutTornTail([]string{path})
+	_, err := cutTornTail([]string{path}, unknown)
 	runtime.ReadMemStats(&after)
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || used > 1<<20 || files.Size(path) != int64(len(setCommand)) {
 		t.Errorf("%d bytes are left, and %d were allocated (%v)", files.Size(path), used, err)
