@@ -54,7 +54,8 @@ STATES = {name: states for states, names in NEEDED.items() for name in names.spl
 SOURCES = ("agent/internal/**/*.go", "src/workload/*.py", "src/sentinel.py", "src/redis_client.py")
 OTHER_USES = re.compile(
     # Tests, lists of subcommands, HTTP, a temporary Redis, and parsers of replication streams.
-    r"_test\.go|node/(sentinel|pool)\.go|/(kube|preflight|tempredis|replay|formats)/"
+    r"_test\.go|node/(sentinel|failover|pool)\.go"
+    r"|/(kube|preflight|tempredis|replay|formats)/"
     r"|(exporter|kubernetes)\.py|(metrics/(metrics|requests)|replication/commands|segmenter)\.go"
 )
 WORDS = re.compile(r'"([A-Z]{3,})(?:(?: |", ")([A-Z-]+))?(?:", "[A-Z]+)*[" ]')
