@@ -857,6 +857,11 @@ def test_primary_of_two_units_hands_over_to_its_replica_that_has_room(form):
 def test_replicas_sync_data_whose_file_fits_although_its_memory_does_not(form):
     cluster = form()
     client = cluster.primary_node.client()
+    # The values do not compress, and the attempt would take six times as long as the dump.
+    for node in cluster.nodes.values():
+        node.config = replace(node.config, settings=(("rdbcompression", "no"),))
+        node.write_files()
+        node.client().config_set("rdbcompression", "no")
     # The allocator rounds each value up by a quarter. jemalloc 5.3.1 does so only for small ones.
     for number in range(VOLUME_BYTES * 3 // 4 // MIB):
         client.mset({f"{number}:{part}": os.urandom(MIB // 128) for part in range(128)})
