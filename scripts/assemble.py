@@ -18,7 +18,7 @@ from pathlib import Path
 
 CHARM_VERSION = 10
 COPIED = ("LICENSE", "dispatch", "icon.svg", "requirements.txt", "templates")
-"""What the charm needs besides ``src``, which the plugin copies."""
+"""The files that the charm needs besides ``src``, which the plugin copies."""
 HASHED = ("agent", "dispatch", "requirements.txt", "src", "templates")
 """The source that distinguishes two builds of one version."""
 UNUSED = (

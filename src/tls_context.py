@@ -6,7 +6,7 @@
 import ssl
 
 EXCLUDED_FLAGS = (ssl.VERIFY_X509_STRICT, ssl.VERIFY_X509_PARTIAL_CHAIN)
-"""What Python's default context adds to those defaults.
+"""The verification flags that Python's default context adds to those of OpenSSL.
 
 The first rejects a CA without a key usage, as from a plain ``openssl req -x509`` or an older
 MicroK8s. The second accepts an intermediate CA whose root is missing or has expired.
