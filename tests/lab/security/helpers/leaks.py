@@ -13,7 +13,8 @@ from pathlib import Path
 
 from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 
-EXPECTED_PORTS = {*PORTS.values(), 9121}
+LOGIN_PORTS = (*PORTS.values(), 6382)
+EXPECTED_PORTS = {*LOGIN_PORTS, 9121}
 HEALTH_PORTS = range(38811, 38815)
 """Pebble's health check ports, one per container."""
 PUBLIC_KEYS = {"address", "names-hosts", "serial", "version", "username", "users", "tls"}
@@ -165,7 +166,7 @@ def run_python(cluster: Cluster, program: str, payload: object) -> object:
 
 
 def unexpected_ports(cluster: Cluster) -> list[str]:
-    """Return the listening ports other than those of Redis, Sentinel, metrics and Pebble."""
+    """Return the listening ports other than those of the servers, the agent, metrics and Pebble."""
     found = {unit: open_ports(cluster, unit) for unit in cluster.units()}
     assert all(ports >= EXPECTED_PORTS for ports in found.values()), found
     return [
@@ -227,7 +228,7 @@ def recording_acls(cluster: Cluster, folder: Path) -> Iterator[Mapping[str, set[
 def probe_nodes(
     cluster: Cluster, ca: str | None, attempts: Sequence[Iterable[str]] | None = None
 ) -> list[tuple[str, str]]:
-    """Probe every Redis and Sentinel without valid credentials; return (request, reply) pairs.
+    """Probe every Redis, Sentinel and agent without credentials; return (request, reply) pairs.
 
     Uses TLS if ``ca`` is given. Each attempt is the commands of one connection. The default is
     ``ATTEMPTS`` plus a wrong password for every user.
@@ -240,7 +241,7 @@ def probe_nodes(
     requests = [
         [unit["address"], port, [*lines], ca]
         for unit in cluster.units().values()
-        for port in PORTS.values()
+        for port in LOGIN_PORTS
         for lines in attempts
     ]
     replies = run_python(cluster, PROBE, requests)
