@@ -117,7 +117,7 @@ def wait_for_position(node: Node) -> dict[str, Any]:
 
     def is_stored() -> bool:
         text = path.read_text() if path.exists() else ""
-        size = node.client().info()["aof_current_size"]
+        size = sum(each.stat().st_size for each in path.parent.glob("appendonly.aof.*.*.*"))
         return bool(text) and json.loads(text)["AOF"]["Bytes"] == size
 
     wait_until(is_stored, f"{node.host} has stored its position")

@@ -119,12 +119,22 @@ func (k *Keeper) Sample(ctx context.Context, c *config.Cluster, isClosed bool) (
 		// During a rewrite, the file of a replica may still be that from before a full sync.
 		isComplete := info.HasCompleteAOF() || info.IsMaster() && s.aof.IsComplete
 		if isSound && isComplete && info.Stream.Offset == s.stream.Offset {
-			// INFO also counts an incomplete command that Redis has cut off.
-			s.last.aof = volume.Extent{Base: after.Base, Bytes: min(sizeOf(&info).bytes, after.Bytes)}
+			s.last.aof = extentAt(&info, before, after)
 		}
 		sample = s.last
 	})
 	return sample
+}
+
+// extentAt returns the extent of the AOF at an INFO reply, given those on the volume just before and after it.
+func extentAt(info *topology.Info, before, after volume.Extent) volume.Extent {
+	bytes := sizeOf(info).bytes
+	if info.AOFBaseBytes == 0 {
+		bytes += after.BaseBytes // INFO omits the base file that Redis creates at its first start.
+	}
+	// It also counts an incomplete command that Redis has cut off.
+	after.Bytes = min(max(bytes, before.Bytes), after.Bytes)
+	return after
 }
 
 // Store stores a sample in the background, if it has news and the previous one is stored. The AOF must have been fsynced since

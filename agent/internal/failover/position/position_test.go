@@ -62,6 +62,15 @@ func TestReplicaOutranksOnlyAFileThatMayLackItsWrites(t *testing.T) {
 	}
 }
 
+func TestExtentCountsWhatInfoOmits(t *testing.T) {
+	before, after := volume.Extent{Base: "1", Bytes: 500, BaseBytes: 89}, volume.Extent{Base: "1", Bytes: 700, BaseBytes: 89}
+	for _, info := range []topology.Info{{AOFBytes: 511}, {AOFBytes: 600, AOFBaseBytes: 89}, {AOFBytes: 550, AOFBufferBytes: 50, AOFBaseBytes: 89}} {
+		if got := extentAt(&info, before, after); got.Bytes != 600 {
+			t.Errorf("%d bytes, of which %d are the base: %d", info.AOFBytes, info.AOFBaseBytes, got.Bytes)
+		}
+	}
+}
+
 func replicaInfo(offset int64, aofBytes int) *topology.Info {
 	return &topology.Info{
 		Role: topology.RoleReplica, Link: topology.LinkUp, PrimaryHost: "primary", AOFEnabled: true, AOFBytes: aofBytes,

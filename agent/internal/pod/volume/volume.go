@@ -175,6 +175,8 @@ func aofParts(kind partKind) (parts []string) {
 type Extent struct {
 	Base  string // the name of its base file
 	Bytes int64  // of the files that Redis would load
+
+	BaseBytes int64
 }
 
 // AOFExtent measures the AOF. The result is zero if it has no manifest or no base file.
@@ -183,7 +185,7 @@ func AOFExtent() Extent {
 	if len(base) == 0 {
 		return Extent{}
 	}
-	return Extent{filepath.Base(base[0]), files.Size(append(base, aofParts(incrementalPart)...)...)}
+	return Extent{filepath.Base(base[0]), files.Size(append(base, aofParts(incrementalPart)...)...), files.Size(base...)}
 }
 
 // RemoveOutdatedFiles removes the AOF and RDB files. Call it only after MarkOutdated.
