@@ -137,8 +137,9 @@ functional: $(setup_done) ## The adapters and the pod agent, long tests included
 lab: $(setup_done) ## The whole charm in the lab, long tests included
 	$(PYTEST) $(LAB)
 
+# Tests that fill memory or volumes keep the CPUs busy, and time out beside many others.
 stories: $(setup_done) ## Full memory, full volumes, handovers and TLS (ARGS)
-	LAB_COMPILED=1 $(PYTEST) -m story -n auto $(BY_FILE) $(FUNCTIONAL) tests/lab $(ARGS)
+	LAB_COMPILED=1 $(PYTEST) -m story -n auto --maxprocesses 3 $(BY_FILE) $(FUNCTIONAL) tests/lab $(ARGS)
 
 # The newest Redis and Valkey in Debian or conda-forge.
 NEWEST := redis-8.8 valkey-9
@@ -146,7 +147,7 @@ newest: $(setup_done) ## The stories on the newest Redis and Valkey; needs micro
 	for image in $(NEWEST); do $(MAKE) --no-print-directory BIN=$(BIN) stories IMAGE=$$image; done
 
 memory-and-volumes: $(setup_done) ## The tests of memory and volumes, long tests included (ARGS)
-	LAB_COMPILED=1 $(PYTEST) -n auto $(BY_FILE) \
+	LAB_COMPILED=1 $(PYTEST) -n 2 $(BY_FILE) \
 		$(foreach name,memory volume,$(wildcard $(FUNCTIONAL)/test_*$(name)*.py tests/lab/test_*$(name)*.py)) $(ARGS)
 
 PART := all
