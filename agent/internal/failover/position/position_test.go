@@ -94,13 +94,23 @@ func TestSentinelsMessagesAreNoWrites(t *testing.T) {
 func TestLaggingReplicaShowsOnlyAPositionThatItHasReached(t *testing.T) {
 	first := primaryAt(stored, 5100, 0, thisBoot)
 	second := first
-	second.File.Offset, second.File.Reach, second.File.Stamp = 2000, 2000, 8
+	second.File.Offset, second.File.Reach, second.File.Stamp, second.Data.Offset = 2000, 2000, 8, 2000
 	s := stream{}.after(replicaInfo(500, 700), true).hear(first)
 	if s.Stamp != 0 {
 		t.Errorf("behind both: %+v", s)
 	}
 	if s = s.after(replicaInfo(1500, 1700), true).hear(second); s.Stamp != 7 {
 		t.Errorf("between both: %+v", s)
+	}
+}
+
+func TestReplicaLearnsNothingFromTheFileOfARestartedPrimary(t *testing.T) {
+	s := stream{}.after(replicaInfo(9000, 700), true)
+	s.Stamp = 9
+	for _, bytes := range []int64{5000, 5300} {
+		if heard := s.hear(primaryAt(stored, bytes, 0, thisBoot)); heard != s {
+			t.Errorf("a file of %d bytes: %+v", bytes, heard)
+		}
 	}
 }
 

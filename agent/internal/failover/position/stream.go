@@ -73,11 +73,14 @@ func (s stream) advance(offset int64, info *topology.Info) stream {
 	return s
 }
 
-// hear returns the stream of a replica that knows a claim of its primary. That claim must be newer than the stream.
+// hear returns the stream of a replica that knows a claim of its primary. The claim must have been made after the stream was
+// observed.
 func (s stream) hear(primary Claim) stream {
 	f := primary.File
 	if primary.Host != s.Source || primary.Data.ReplID != s.ReplID || f.ReplID != s.ReplID && f.ReplID != s.FormerID || f.Trust != Cached {
 		return s
+	} else if primary.Data.Offset < s.Offset {
+		return s // It comes from the file of a primary that has restarted, although the link still seems to be up.
 	}
 	heard := s.Stamp
 	if s.awaited.Offset <= s.Offset {
