@@ -166,7 +166,7 @@ def run_python(cluster: Cluster, program: str, payload: object) -> object:
 
 
 def unexpected_ports(cluster: Cluster) -> list[str]:
-    """Return the listening ports other than those of the servers, the agent, metrics and Pebble."""
+    """Return the listening ports other than those of the servers, agent, metrics and Pebble."""
     found = {unit: open_ports(cluster, unit) for unit in cluster.units()}
     assert all(ports >= EXPECTED_PORTS for ports in found.values()), found
     return [
