@@ -43,6 +43,17 @@ def volume(node: Node) -> Path:
     return node.host_path(c.STORAGE_DIR)
 
 
+@contextlib.contextmanager
+def unseen_by_agents(*nodes: Node) -> Iterator[None]:
+    """Stop the pod agents that run, so that they see the changes of a block as one step."""
+    with contextlib.ExitStack() as stack:
+        for node in nodes:
+            if node.is_running("redis"):
+                os.kill(node.agent_pid, signal.SIGSTOP)
+                stack.callback(os.kill, node.agent_pid, signal.SIGCONT)
+        yield
+
+
 def fill(node: Node, leaving: int = 0) -> None:
     """Occupy the volume but for ``leaving`` bytes, in one step as the pod agent sees it.
 
@@ -60,10 +71,7 @@ def fill(node: Node, leaving: int = 0) -> None:
                 return False  # The AOF has grown since the measurement.
         return True
 
-    with contextlib.ExitStack() as stack:
-        if node.is_running("redis"):
-            os.kill(node.agent_pid, signal.SIGSTOP)
-            stack.callback(os.kill, node.agent_pid, signal.SIGCONT)
+    with unseen_by_agents(node):
         wait_until(allocate, "the volume is filled")
 
 
@@ -829,6 +837,11 @@ def test_three_units_make_room_in_turn_for_data_that_no_rewrite_fits_beside(form
     cluster = form()
     old, value = cluster.primary_node, os.urandom(MIB // 4)
     client, keys = old.client(), VOLUME_BYTES // 2 // len(value)
+    # A rewrite still fits beside the first part of the data.
+    with unseen_by_agents(*cluster.nodes.values()):
+        for number in range(keys):
+            client.set(str(number), value)
+        assert client.wait(2, 10_000) == 2
     with no_writes_lost(cluster):
         number = 0
         while shutil.disk_usage(volume(old)).free > VOLUME_BYTES * 0.22:
