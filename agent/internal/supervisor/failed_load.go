@@ -71,7 +71,7 @@ func quietLogLevel() string {
 // restoreLogLevel gives Redis the user's loglevel, once the notices of its start are no longer needed.
 func restoreLogLevel(c *config.Cluster) {
 	if level := quietLogLevel(); level != "" {
-		_, err := node.Ask[string](context.Background(), node.LocalRedis(c).Server, node.Command{"CONFIG", "SET", "loglevel", level})
+		err := node.LocalRedis(c).Set(context.Background(), "loglevel", level)
 		errlog.Warn(err, "guarded start: the log level cannot be lowered")
 	}
 }

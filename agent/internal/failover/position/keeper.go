@@ -24,12 +24,12 @@ type Keeper struct {
 type state struct {
 	run    int      // counts the exits of Redis
 	stored Position // as on the volume
-	file   File     // what the file was before Redis started
+	file   File     // the state of the file before Redis started
 	stream stream
 
 	hasStored  bool // this agent has stored a position, so the volume has not been replaced since
-	isCurrent  bool // the running Redis has got to stored
-	storedSize size // when it did
+	isCurrent  bool // the stored position comes from the running Redis
+	storedSize size // the size of the AOF at that position
 	aof        topology.AOFProgress
 	last       Sample
 }
@@ -166,7 +166,7 @@ func (k *Keeper) Store(ctx context.Context, c *config.Cluster, sample Sample) {
 // consult asks the primary for its position, and returns the stream of the sample with that knowledge.
 func (k *Keeper) consult(ctx context.Context, c *config.Cluster, sample Sample) stream {
 	primary, err := Ask(ctx, c, sample.stream.Source)
-	k.failures.Record(err, "position: the primary does not tell its own")
+	k.failures.Record(err, "position: the primary does not report its position")
 	heard := sample.stream.hear(primary)
 	k.change(func(s *state) {
 		if now := s.stream; s.run == sample.run && now.isLive && now.ReplID == heard.ReplID {

@@ -34,7 +34,7 @@ type Data struct {
 	Source   string `json:",omitzero"` // the primary
 	Stamp    int64  `json:",omitzero"` // the latest position of that primary whose writes the unit has
 
-	// Only a unit that has run on, or has exited cleanly, knows these. They leave out what is no write, such as Sentinel's messages.
+	// Only a unit that has run on, or has exited cleanly, knows these. They omit bytes that are no writes, such as pings.
 	WrittenTo int64 `json:",omitzero"` // it has no write beyond this offset
 	Needs     int64 `json:",omitzero"` // the File.Reach of a file that has all its writes is at least this
 	IdleBytes int64 `json:",omitzero"` // of the stream, between the position of Stamp and the next write

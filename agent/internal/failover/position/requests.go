@@ -56,7 +56,7 @@ func (k *Keeper) Compare(ctx context.Context, c *config.Cluster, peers *topology
 		return r
 	})
 	for i, host := range hosts {
-		k.failures.Record(replies[i].err, "position: a unit does not tell its own", "unit", config.ShortName(host))
+		k.failures.Record(replies[i].err, "position: a unit does not report its position", "unit", config.ShortName(host))
 		if replies[i].claim.Outranks(own) {
 			found.Ahead = append(found.Ahead, host)
 		}

@@ -58,7 +58,7 @@ func (v *Volume) RecordFailedLoad(load Load, reason string) {
 	}
 	var bytes int64
 	if path == aofPart(incrementalPart) && path != legacyAOF {
-		// What ends Redis may end redis-check-aof too.
+		// Damage that crashes Redis may crash redis-check-aof too, so the agent parses the file itself.
 		bytes = bytesAfterCommands(path)
 	}
 	modules, err := config.RedisModules()
